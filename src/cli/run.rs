@@ -13,6 +13,7 @@ use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
 use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary};
 use banquet_core::state::unique_id;
 use banquet_sdk::names::RunId;
+use futures::FutureExt;
 
 use crate::cli::args::{self, Act, Common, Pace, Test};
 use crate::cli::error::{CliError, refuse};
@@ -223,7 +224,7 @@ impl Run {
             session.start_controlled(self.plan, self.options, self.control);
         if let Some(inbox) = inbox {
             // It ends with the runtime.
-            runtime.spawn(forward_stop_requests(inbox, stop.clone()));
+            runtime.spawn(forward_stop_requests(inbox, stop.clone()).boxed());
         }
         let renderer = show::show(
             self.report,

@@ -7,6 +7,7 @@ use banquet_core::run::Stop;
 use banquet_sdk_tools::cleanup;
 use banquet_sdk_tools::os::terminal::Signals;
 use banquet_sdk_tools::outside::file::INSTANT;
+use futures::future::LocalBoxFuture;
 
 use super::error::CliError;
 use super::exit::Exit;
@@ -32,7 +33,14 @@ pub(super) struct Runtime(Option<tokio::runtime::Runtime>);
 impl Runtime {
     /// Runs `work`, and lets it end its commands and shells on machines before the program goes on.
     pub fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
-        (**self).block_on(cleanup::complete(work))
+        let mut result = None;
+        self.run_to_end(Box::pin(async { result = Some(work.await) }));
+        result.expect("the work has ended")
+    }
+
+    /// It is not generic, so that tokio's `block_on` is compiled once.
+    fn run_to_end(&self, work: LocalBoxFuture<'_, ()>) {
+        (**self).block_on(cleanup::complete(work));
     }
 
     /// Like [`Runtime::block_on`]. The first signal asks `work` to stop in order, the second at once.

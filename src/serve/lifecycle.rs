@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use banquet_sdk_tools::Secrets;
 use banquet_sdk_tools::os::terminal::Signals;
+use banquet_sdk_tools::tasks::spawn_blocking;
+use futures::FutureExt;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -181,8 +183,7 @@ impl Setup {
                 let lock = directory::lock(&root, patience, on_wait).await?;
                 let (name, root) = (name.clone(), root.clone());
                 // A slow volume must not delay the renewal of the Lease.
-                tokio::task::spawn_blocking(move || Project::open(&name, &root, settings, lock))
-                    .await?
+                spawn_blocking(move || Project::open(&name, &root, settings, lock)).await?
             };
             let project = project
                 .await
@@ -209,12 +210,12 @@ async fn serve(server: &Arc<Server>, listener: &Listener, signals: &mut Signals)
     announce(server);
     let (mut workers, mut probes) = (JoinSet::new(), JoinSet::new());
     for project in server.projects.values() {
-        workers.spawn(worker::work(server.clone(), project.clone()));
+        workers.spawn(worker::work(server.clone(), project.clone()).boxed());
     }
     let first_answers = server.sites.first_answers();
     for site in server.sites.iter() {
         let (server, site) = (server.clone(), site.clone());
-        probes.spawn(async move { probe::watch(&site, |it| server.log(it)).await });
+        probes.spawn(async move { probe::watch(&site, |it| server.log(it)).await }.boxed());
     }
     first_answers.await;
     tokio::select! {

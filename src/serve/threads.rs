@@ -1,14 +1,14 @@
 //! Helpers for work that waits or shares data between threads.
 
+use banquet_sdk_tools::tasks::spawn_blocking;
+
 use super::error::ApiError;
 
 /// Runs `work`, which reads files, outside of the threads that serve requests.
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(ApiError::internal)?
+    spawn_blocking(work).await.map_err(ApiError::internal)?
 }
 
 /// No lock of the server guards a change in several steps, so a panic leaves the data usable.

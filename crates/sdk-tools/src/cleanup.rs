@@ -1,12 +1,17 @@
 //! What a dropped call still has to do on a machine. A drop cannot wait; the run for which the call
 //! was made does, before it goes on.
 
+use futures::future::BoxFuture;
 use tokio::runtime::Handle;
 
 use crate::owner::Owner;
 
 /// Does `work`, which has a limit of its own, on the current runtime; nothing where there is none.
 pub fn leave(work: impl Future<Output = ()> + Send + 'static) {
+    leave_boxed(Box::pin(work));
+}
+
+fn leave_boxed(work: BoxFuture<'static, ()>) {
     let Ok(runtime) = Handle::try_current() else {
         return;
     };

@@ -55,6 +55,9 @@ pub mod settings;
 pub mod shell;
 pub mod skeleton;
 pub mod systemd;
+// Shared by the built-in crates, and not meant for other plugins.
+#[doc(hidden)]
+pub mod tasks;
 pub mod text;
 pub mod tool;
 pub mod versioned;

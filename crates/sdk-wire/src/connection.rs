@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin,
-    async_trait,
 };
 use banquet_sdk_tools::os;
 use banquet_sdk_tools::process::Collect;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use futures::FutureExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::task::JoinSet;
@@ -239,26 +240,32 @@ pub(crate) async fn dial(
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("stream");
         let mut listener = os::socket::Listener::bind(&path)?;
-        streams.spawn(async move {
-            let taken = listener.accept().await;
-            drop((listener, directory));
-            if let Ok(mut stream) = taken {
-                // Either end may go away; the other one then sees it.
-                let _ = tokio::io::copy_bidirectional(&mut stream, &mut dialed).await;
+        streams.spawn(
+            async move {
+                let taken = listener.accept().await;
+                drop((listener, directory));
+                if let Ok(mut stream) = taken {
+                    // Either end may go away; the other one then sees it.
+                    let _ = tokio::io::copy_bidirectional(&mut stream, &mut dialed).await;
+                }
             }
-        });
+            .boxed(),
+        );
         Ok(DialResult::Unix(path))
     } else {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?.to_string();
-        streams.spawn(async move {
-            let taken = listener.accept().await;
-            drop(listener);
-            if let Ok((mut stream, _)) = taken {
-                // Either end may go away; the other one then sees it.
-                let _ = tokio::io::copy_bidirectional(&mut stream, &mut dialed).await;
+        streams.spawn(
+            async move {
+                let taken = listener.accept().await;
+                drop(listener);
+                if let Ok((mut stream, _)) = taken {
+                    // Either end may go away; the other one then sees it.
+                    let _ = tokio::io::copy_bidirectional(&mut stream, &mut dialed).await;
+                }
             }
-        });
+            .boxed(),
+        );
         Ok(DialResult::Tcp(address))
     }
 }

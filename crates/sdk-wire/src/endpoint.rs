@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 
 use banquet_sdk::{Error, ErrorKind, Line, Result};
+use futures::FutureExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -136,7 +137,7 @@ impl Endpoint {
     /// A side that writes to `pipe`.
     pub fn new(pipe: impl AsyncWrite + Unpin + Send + 'static) -> Result<Arc<Self>> {
         let (lines, written) = mpsc::unbounded_channel();
-        pipes()?.spawn(write(written, pipe));
+        pipes()?.spawn(write(written, pipe).boxed());
         Ok(Arc::new(Self {
             next: AtomicU64::new(0),
             calls: Mutex::default(),

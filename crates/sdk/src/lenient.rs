@@ -19,7 +19,7 @@ pub const QUANTITY: &str = "x-quantity";
 /// As `serde_json::from_value`, but numbers and booleans may be in quotes, as in
 /// [`Section::parse`](crate::Section::parse).
 pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, serde_json::Error> {
-    T::deserialize(Coercing(value))
+    T::deserialize(Coercing::new(value, &mut String::new()))
 }
 
 /// The boolean that a setting is, with or without quotes.

@@ -42,12 +42,10 @@ impl Section {
     /// The settings as the plugin's own type. Numbers and booleans may be in quotes. An error names
     /// the key at fault.
     pub fn parse<T: DeserializeOwned>(&self) -> Result<T> {
-        let values = Coercing(Value::Object(self.values.clone()));
-        serde_path_to_error::deserialize(values).map_err(|error| {
-            let pointer = pointer_of(error.path());
-            let inner = error.into_inner();
-            Error::config(pointer, wording::serde_error(&inner.to_string()))
-        })
+        let values = Value::Object(self.values.clone());
+        let mut pointer = String::new();
+        T::deserialize(Coercing::new(values, &mut pointer))
+            .map_err(|error| Error::config(pointer, wording::serde_error(&error.to_string())))
     }
 
     /// A copy without the keys that have no value: an empty `port:` means the default.
@@ -91,18 +89,6 @@ fn merge_maps(base: &mut Map<String, Value>, over: &Map<String, Value>) {
             }
         }
     }
-}
-
-fn pointer_of(path: &serde_path_to_error::Path) -> String {
-    use serde_path_to_error::Segment;
-    path.iter()
-        .map(|segment| match segment {
-            Segment::Seq { index } => format!("/{index}"),
-            Segment::Map { key } => format!("/{}", key.replace('~', "~0").replace('/', "~1")),
-            Segment::Enum { variant } => format!("/{variant}"),
-            Segment::Unknown => String::new(),
-        })
-        .collect()
 }
 
 /// A setting that can be weaker than the default of its field: that of OpenSSH, of TLS, of a

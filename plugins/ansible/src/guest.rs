@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use banquet_sdk::{Changes, Context, Error, ExitStatus, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
 use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};

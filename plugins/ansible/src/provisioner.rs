@@ -1,8 +1,9 @@
 //! The provisioner, under both of its names.
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Alternative, Changes, Context, Error, Finding, LocalPath, Placement, PluginInfo, Result,
-    WeakSetting, async_trait,
+    WeakSetting,
 };
 use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
 use banquet_sdk_tools::tool::{Base, Guest};

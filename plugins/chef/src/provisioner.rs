@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Changes, Connection, Context, Converged, Error, ExitStatus, Finding, PluginInfo, Provisioner,
-    Result, Retry, Shell, State, async_trait,
+    Result, Retry, Shell, State,
 };
 use banquet_sdk_tools::tool::{Guest, Watch, tool_exit_error};
 

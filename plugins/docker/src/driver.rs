@@ -3,13 +3,14 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
 use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
     LocalPath, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Result, Section, Snapshots,
-    State, Status, async_trait,
+    State, Status,
 };
 use banquet_sdk_tools::links::holders;
 use serde_json::{Map, Value};

@@ -9,13 +9,14 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::os;
 use banquet_sdk_tools::outside::file;
+use banquet_sdk_tools::tasks::spawn_blocking;
 
 /// Copies each source, under its own name, into directory `target`, which is made. Dropping the
 /// future ends the copy before the next file.
 pub async fn copy_into(sources: Vec<PathBuf>, target: PathBuf) -> Result<()> {
     let dropped = Dropped::default();
     let stop = dropped.0.clone();
-    let copying = tokio::task::spawn_blocking(move || {
+    let copying = spawn_blocking(move || {
         fs::create_dir_all(&target).map_err(|error| at(&target, &error))?;
         for source in &sources {
             let name = source.file_name().ok_or_else(|| {

@@ -9,9 +9,10 @@ mod environment;
 mod provider;
 mod request;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Changes, Connection, Context, Converged, Error, Finding, LocalPath, Placement, PluginInfo,
-    Provisioner, Result, State, async_trait,
+    Provisioner, Result, State,
 };
 use serde_json::Value;
 

@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
-use banquet_sdk::{
-    Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream, async_trait,
-};
+use banquet_macros::async_trait;
+use banquet_sdk::{Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream};
 use banquet_sdk_tools::process::{self, Collect, MAX_LINE};
 use banquet_sdk_tools::tool::on_path;
 use banquet_sdk_tools::{Secrets, script};

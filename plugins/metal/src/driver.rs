@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Expand, Finding, Installer, Orphan, PluginInfo,
-    Power, Result, State, Status, async_trait,
+    Power, Result, State, Status,
 };
 use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::settings::missing_of;
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 
 use crate::bmc::{Checkup, Controller, RefusedLogins};
 use crate::boot::{Boot, INSTALLED, OFF, READY, STAGE};

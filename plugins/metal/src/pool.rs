@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, State};
 use banquet_sdk_tools::lease::{Lease, Leases};
+use banquet_sdk_tools::tasks::try_join_all;
 use futures::FutureExt;
-use futures::future::try_join_all;
 use tokio::time::Instant;
 
 use crate::bmc::{Controller, RefusedLogins};

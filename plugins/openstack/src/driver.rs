@@ -2,12 +2,13 @@
 
 use std::net::IpAddr;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LocalPath, Orphan, Peers, PluginInfo, Power,
-    Result, State, Status, WeakSetting, async_trait,
+    Result, State, Status, WeakSetting,
 };
+use banquet_sdk_tools::tasks::try_join_all;
 use banquet_sdk_tools::weaker;
-use futures::future::try_join_all;
 
 use crate::api::{Api, Clouds};
 use crate::resource::{KINDS, Resource};

@@ -7,7 +7,7 @@ use banquet_sdk_tools::cloud::{self, key, labels};
 use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::http::Method;
 use banquet_sdk_tools::removal::remove_listed;
-use futures::future::try_join_all;
+use banquet_sdk_tools::tasks::try_join_all;
 
 use crate::api::{Api, text};
 use crate::mark;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Finding, Links, Orphan, PluginInfo, Power, Result,
-    State, Status, async_trait,
+    State, Status,
 };
 use banquet_sdk_tools::lease::{Lease, Leases};
 use banquet_sdk_tools::links;

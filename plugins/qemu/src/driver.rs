@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, DiskFault, Driver, Error, Finding, Hypervisor, Links,
     Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Snapshots, State, Status,
-    WeakSetting, async_trait,
+    WeakSetting,
 };
 use banquet_sdk_tools::links::shared_limits;
 use banquet_sdk_tools::weaker;

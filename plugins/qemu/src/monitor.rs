@@ -4,8 +4,9 @@
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
+use banquet_macros::async_trait;
 use banquet_sdk::monitor::{Ending, Monitor, Reading, Traffic};
-use banquet_sdk::{Context, Result, State, Status, async_trait};
+use banquet_sdk::{Context, Result, State, Status};
 
 use crate::machine::console::{self, BootLog};
 use crate::machine::record::{Machine, Record};

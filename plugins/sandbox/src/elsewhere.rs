@@ -4,9 +4,10 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Connection, Context, Driver, Error, LoginCommand, PluginInfo, Result, State,
-    Status, Transport, async_trait,
+    Status, Transport,
 };
 
 use crate::config::Storage;

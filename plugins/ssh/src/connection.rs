@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, Output, PortStream, Result, Shell, Stdin,
-    async_trait,
 };
 use banquet_sdk_tools::powershell::{self, Launcher, Printed};
 use banquet_sdk_tools::process::LineWriter;

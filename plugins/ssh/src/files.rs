@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use banquet_sdk::{Error, Exec, ExitStatus, Result, Stream};
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack_all};
 use banquet_sdk_tools::shell::single_quote;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use bytes::Bytes;
 use tokio::sync::mpsc;
 
@@ -257,14 +258,12 @@ impl Sink for Fetched {
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .unwrap_or_else(|error| {
-            Err(Error::new(
-                banquet_sdk::ErrorKind::Internal,
-                error.to_string(),
-            ))
-        })
+    spawn_blocking(work).await.unwrap_or_else(|error| {
+        Err(Error::new(
+            banquet_sdk::ErrorKind::Internal,
+            error.to_string(),
+        ))
+    })
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::Error;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use russh::keys::agent::AgentIdentity;
 use russh::keys::signature::Signer as _;
 use russh::keys::ssh_encoding::Encode;
@@ -38,7 +39,7 @@ impl Keyring {
     /// Fails if a file of `ssh_key` cannot be read.
     pub async fn load(credentials: &Credentials) -> Result<Self, Error> {
         let owned = credentials.clone();
-        let (files, certificates) = tokio::task::spawn_blocking(move || read_files(&owned))
+        let (files, certificates) = spawn_blocking(move || read_files(&owned))
             .await
             .map_err(|error| Error::machine(error.to_string()))??;
         let mut keyring = Self::default();

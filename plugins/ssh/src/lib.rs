@@ -34,9 +34,10 @@ mod windows;
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State,
-    Transport, WeakSetting, async_trait,
+    Transport, WeakSetting,
 };
 use banquet_sdk_tools::weaker;
 

@@ -1,8 +1,9 @@
 //! The driver: chooses the deployment of each call, and keeps the instance's state up to date.
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Changes, Context, Driver, Error, Finding, InsideFault, LinkFault, LocalPath,
-    Modules, Orphan, PluginInfo, Power, Result, Section, State, Status, async_trait,
+    Modules, Orphan, PluginInfo, Power, Result, Section, State, Status,
 };
 use banquet_sdk_tools::power_commands;
 use serde_json::{Map, Value, json};

@@ -1,8 +1,8 @@
 //! The provisioner. It only declares its keys: the kitchen leaves its converge to the driver.
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Converged, Error, Placement, PluginInfo, Provisioner, Result, State,
-    async_trait,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;

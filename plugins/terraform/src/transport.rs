@@ -2,9 +2,9 @@
 
 use std::process::Command;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
-    Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target,
-    Transport, async_trait,
+    Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target, Transport,
 };
 use banquet_sdk_tools::os;
 

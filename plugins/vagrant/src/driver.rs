@@ -1,8 +1,9 @@
 //! The driver: makes, switches and removes the machine of an instance.
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
-    Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status, WeakSetting, async_trait,
+    Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::os;
 use banquet_sdk_tools::{links, weaker};

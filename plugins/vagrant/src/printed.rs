@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use banquet_sdk::{Line, Output, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Line, Output, Stream};
 
 /// How far a machine came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
-    Connection, Context, Error, ErrorKind, Exec, ExitStatus, Output, PortStream, Result,
-    async_trait, wording,
+    Connection, Context, Error, ErrorKind, Exec, ExitStatus, Output, PortStream, Result, wording,
 };
 use banquet_sdk_tools::powershell::{self, Input, Launcher, Printed};
 use serde_json::json;

@@ -13,9 +13,10 @@ mod relay;
 mod service;
 mod shell;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Finding, LocalPath, LoginCommand, PluginInfo, Result, State, Target,
-    Transport, WeakSetting, async_trait,
+    Transport, WeakSetting,
 };
 use banquet_sdk_tools::weaker;
 

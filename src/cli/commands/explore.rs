@@ -16,6 +16,7 @@ use banquet_sdk::names::RunId;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueHint};
 use clap_complete::engine::ArgValueCompleter;
+use futures::FutureExt;
 
 use crate::cli::args::{ALL, Common, Names, Pace, Reporting, Shown, duration};
 use crate::cli::error::{CliError, print, refuse};
@@ -299,10 +300,7 @@ fn run_and_show(
     let show = |update: Update<'_>| say(&text::describe_update(&update, &program));
     let runtime = runtime()?;
     // It ends with the runtime.
-    runtime.spawn(run::forward_stop_requests(
-        Inbox::new(directory),
-        options.stop.clone(),
-    ));
+    runtime.spawn(run::forward_stop_requests(Inbox::new(directory), options.stop.clone()).boxed());
     let results = runtime
         .block_on_with_signals(
             Box::pin(explore::explore(stack, options, &show)),

@@ -11,6 +11,7 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use banquet_core::record::Follower;
 use banquet_sdk_tools::encoding::url_component;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -186,7 +187,7 @@ pub async fn logs(
     })
     .await?;
     let pieces = futures::stream::try_unfold(reader, async |reader| {
-        tokio::task::spawn_blocking(move || reader.next_piece()).await?
+        spawn_blocking(move || reader.next_piece()).await?
     });
     Ok(([(header::CONTENT_TYPE, PLAIN)], Body::from_stream(pieces)))
 }

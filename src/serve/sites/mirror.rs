@@ -12,6 +12,7 @@ use axum::http::StatusCode;
 use banquet_core::record;
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::scratch::Scratch;
+use banquet_sdk_tools::tasks;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::watch;
@@ -112,7 +113,7 @@ impl Mirror {
             live: Mutex::new(LiveRun::open(&events)?),
             events,
             progress,
-            _task: AbortOnDropHandle::new(tokio::spawn(copy)),
+            _task: AbortOnDropHandle::new(tasks::spawn(copy)),
             _directory: directory,
         })
     }

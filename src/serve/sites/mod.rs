@@ -16,8 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk_tools::encoding::url_component;
+use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::{files, scratch};
-use futures::future::join_all;
 use tokio::sync::{Semaphore, watch};
 
 use super::connections::MOST_STREAMS;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use banquet_sdk_tools::files::if_exists;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use banquet_sdk_tools::{os, private};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -191,7 +192,7 @@ pub async fn remove(project: &Project, id: &str) -> io::Result<()> {
         unlock_directories(&checkout);
         fs::remove_dir_all(checkout)
     };
-    tokio::task::spawn_blocking(work).await?
+    spawn_blocking(work).await?
 }
 
 /// Go's module cache, for example, is read-only. walkdir would open a directory before its mode can be

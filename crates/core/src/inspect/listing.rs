@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 

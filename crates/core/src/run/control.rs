@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
+use banquet_sdk::Output;
 use banquet_sdk::names::RunId;
-use banquet_sdk::{Output, async_trait};
 
 use super::mutation::MutatedRun;
 use crate::event::{Decision, Shard};

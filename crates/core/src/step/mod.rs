@@ -5,7 +5,8 @@
 
 pub(crate) mod entry;
 
-pub(crate) use banquet_sdk::{Error, async_trait};
+pub(crate) use banquet_macros::async_trait;
+pub(crate) use banquet_sdk::Error;
 
 pub(crate) use crate::config::key::{Key, key, key_names, keys};
 pub(crate) use crate::event::{Cause, EventKind, Failure, Outcome};

@@ -3,6 +3,7 @@
 
 mod dialer;
 mod inspect;
+mod macros;
 mod ports;
 mod runs;
 mod sessions;

@@ -9,6 +9,7 @@ use ssh_key::private::{Ed25519Keypair, RsaKeypair};
 use ssh_key::{LineEnding, PrivateKey};
 
 use crate::files;
+use crate::tasks::spawn_blocking;
 
 /// The end of the name of a key pair for Windows.
 pub const WINDOWS: &str = "__rsa";
@@ -53,7 +54,7 @@ impl KeyPair {
 
     /// Reads the private key in `file`, or generates it there.
     pub async fn in_file(name: String, file: PathBuf, kind: KeyType) -> Result<Self> {
-        let made = tokio::task::spawn_blocking(move || {
+        let made = spawn_blocking(move || {
             let fresh = !file.exists() && generate(&file, kind)?;
             let key = PrivateKey::read_openssh_file(&file).map_err(broken)?;
             let public = key.public_key().to_openssh().map_err(broken)?;

@@ -10,6 +10,7 @@ use tokio::task::JoinHandle;
 use tokio_util::io::SyncIoBridge;
 
 use crate::outside::archive::{LeftOut, Rules, unpack_all};
+use crate::tasks::spawn_blocking;
 
 /// How much of an archive is in memory at once, in bytes.
 pub const BUFFER: usize = 256 * 1024;
@@ -124,7 +125,7 @@ pub fn unpacked(local: &Path) -> (DuplexStream, JoinHandle<std::io::Result<LeftO
     let (near, far) = tokio::io::duplex(BUFFER);
     let bridge = SyncIoBridge::new(near);
     let local = local.to_path_buf();
-    let unpacking = tokio::task::spawn_blocking(move || unpack_all(bridge, &local, Rules::HOME));
+    let unpacking = spawn_blocking(move || unpack_all(bridge, &local, Rules::HOME));
     (far, unpacking)
 }
 

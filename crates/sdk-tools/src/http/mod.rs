@@ -7,6 +7,7 @@ mod tls;
 use std::time::Duration;
 
 use banquet_sdk::{Error, PortStream, Result};
+use futures::future::BoxFuture;
 use http_body_util::{BodyExt, Full, Limited};
 pub use hyper::body::Bytes;
 use hyper::body::Incoming;
@@ -18,6 +19,8 @@ pub use tls::Tls;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
+
+use crate::tasks;
 
 /// Longest body of a response, in bytes.
 const LONGEST_BODY: usize = 64 << 20;
@@ -36,7 +39,8 @@ impl Link {
     /// Connects directly to the server of `url`, within `limit`. A certificate that is not trusted is
     /// an error of the configuration.
     pub async fn open(url: &Uri, tls: &Tls, limit: Duration) -> Result<Self> {
-        Self::over(dial(url), url, tls, limit).await
+        let stream = async { Ok(Box::new(dial(url).await?) as Box<dyn PortStream>) };
+        Self::over(Box::pin(stream), url, tls, limit).await
     }
 
     /// As [`Link::open`], but https goes through the proxy that `https_proxy` and `no_proxy` choose.
@@ -62,22 +66,22 @@ impl Link {
                     response.status()
                 )));
             }
-            Ok(TokioIo::new(
-                hyper::upgrade::on(response).await.map_err(broken)?,
-            ))
+            let upgraded = hyper::upgrade::on(response).await.map_err(broken)?;
+            Ok(Box::new(TokioIo::new(upgraded)) as Box<dyn PortStream>)
         };
-        Self::over(tunnel, url, tls, limit).await
+        Self::over(Box::pin(tunnel), url, tls, limit).await
     }
 
-    async fn over(
-        stream: impl Future<Output = Result<impl PortStream + 'static>>,
-        url: &Uri,
-        tls: &Tls,
+    /// It returns a box, or each plugin would compile the client of hyper again.
+    fn over<'a>(
+        stream: BoxFuture<'a, Result<Box<dyn PortStream>>>,
+        url: &'a Uri,
+        tls: &'a Tls,
         limit: Duration,
-    ) -> Result<Self> {
+    ) -> BoxFuture<'a, Result<Self>> {
         let opening = async {
-            let (mut stream, mut certificate): (Box<dyn PortStream>, _) =
-                (Box::new(stream.await?), None);
+            let mut stream = stream.await?;
+            let mut certificate = None;
             if is_secure(url) {
                 (stream, certificate) = tls.connect(host(url), stream).await?;
             }
@@ -90,13 +94,15 @@ impl Link {
                 certificate,
                 server: server(url),
                 sender,
-                _io: AbortOnDropHandle::new(tokio::spawn(io.with_upgrades())),
+                _io: AbortOnDropHandle::new(tasks::spawn(io.with_upgrades())),
             })
         };
-        let opened = timeout(limit, opening)
-            .await
-            .unwrap_or_else(|_| Err(Error::timeout("it", limit)));
-        opened.map_err(|error| error.while_doing(format!("connect to {}", server(url))))
+        Box::pin(async move {
+            let opened = timeout(limit, opening)
+                .await
+                .unwrap_or_else(|_| Err(Error::timeout("it", limit)));
+            opened.map_err(|error| error.while_doing(format!("connect to {}", server(url))))
+        })
     }
 
     /// Whether the server has closed the connection.

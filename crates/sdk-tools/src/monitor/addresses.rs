@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use futures::future::join_all;
-
 use super::stack::Stack;
 use crate::addresses::{KERNEL_FILES, parse};
+use crate::tasks::join_all;
 
 /// Without loopback addresses.
 pub async fn list(stack: &dyn Stack) -> BTreeSet<IpAddr> {

@@ -20,6 +20,7 @@ use tokio::task::spawn_blocking;
 
 use super::stack::Stack;
 use crate::netlink::{ROUTE, SOCK_DIAG};
+use crate::tasks;
 
 /// The netlink sockets for netfilter, for the table of sockets, and for devices.
 pub type Sockets = [OwnedFd; 3];
@@ -100,7 +101,7 @@ impl LocalStack {
             reason: "its network has ended".into(),
             _guard: Some(guard),
         };
-        tokio::spawn(async move {
+        tasks::spawn(async move {
             tokio::select! {
                 _ = process.readable() => {}
                 _ = dropped => {}

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::os;
+use crate::tasks::spawn_blocking;
 
 /// Longest time for something that takes no time on a machine that does what it should.
 pub const INSTANT: Duration = Duration::from_secs(10);
@@ -63,7 +64,7 @@ pub async fn within<T: Send + 'static>(
     what: &str,
     work: impl FnOnce() -> banquet_sdk::Result<T> + Send + 'static,
 ) -> banquet_sdk::Result<T> {
-    match tokio::time::timeout(limit, tokio::task::spawn_blocking(work)).await {
+    match tokio::time::timeout(limit, spawn_blocking(work)).await {
         Ok(Ok(done)) => done,
         Ok(Err(error)) => Err(banquet_sdk::Error::new(
             banquet_sdk::ErrorKind::Internal,

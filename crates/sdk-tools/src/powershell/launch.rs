@@ -6,6 +6,7 @@ use tokio::sync::mpsc;
 use super::code;
 use super::decoder::Decoder;
 use crate::process::Collect;
+use crate::tasks::spawn_blocking;
 
 /// Pieces of standard input. The input ends when the channel closes.
 pub type Input = mpsc::Receiver<Vec<u8>>;
@@ -88,9 +89,7 @@ pub(super) async fn transfer<T: Send + 'static>(
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(std::io::Error::from)?
+    spawn_blocking(work).await.map_err(std::io::Error::from)?
 }
 
 struct Split {

@@ -8,8 +8,8 @@ use banquet_sdk::{
     Connection, Context, Error, Finding, Identity, MemoryStore, Result, State, wording,
 };
 use banquet_sdk_tools::cleanup;
-use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::task::JoinSet;
@@ -80,10 +80,21 @@ impl Plugin {
         self: &Arc<Self>,
         cx: &Context,
         request: Request,
-        mut uses: Uses<'_>,
+        uses: Uses<'_>,
     ) -> Result<T> {
+        let what = format!("{} of {}", request.method(), self.program.title());
+        let result = self.call_untyped(cx, request, uses, &what).await?;
+        parsed(result).map_err(|error| error.while_doing(what))
+    }
+
+    async fn call_untyped(
+        self: &Arc<Self>,
+        cx: &Context,
+        request: Request,
+        mut uses: Uses<'_>,
+        what: &str,
+    ) -> Result<Value> {
         let method = request.method();
-        let what = format!("{method} of {}", self.program.title());
         tracing::debug!(method, plugin = self.program.name, "request");
         cx.output.debug(|| format!("call {what}")).await;
         let mut message = v1_0::encode_request(self.hello.get(), &request)?;
@@ -96,9 +107,9 @@ impl Plugin {
                 message = v1_0::retry_request(&message, &error).ok_or(error)?;
             }
         };
-        let answer = cx.bounded(&what, exchange).await;
+        let answer = cx.bounded(what, exchange).await;
         let result = answer.map_err(|error| failed(error, &method))?;
-        parsed(v1_0::upgrade_result(&method, result)).map_err(|error| error.while_doing(what))
+        Ok(v1_0::upgrade_result(&method, result))
     }
 
     async fn converse(
@@ -323,10 +334,13 @@ impl Heir for Inheritance {
         let Ok(pipes) = crate::endpoint::pipes() else {
             return;
         };
-        pipes.spawn(async move {
-            self.wind_up(events).await;
-            drop(still_there);
-        });
+        pipes.spawn(
+            async move {
+                self.wind_up(events).await;
+                drop(still_there);
+            }
+            .boxed(),
+        );
         cleanup::leave(async move { dropped.none(&instance).await });
     }
 }

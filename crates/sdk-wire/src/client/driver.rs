@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
-    Orphan, Peers, PluginInfo, Power, Result, State, Status, async_trait,
+    Orphan, Peers, PluginInfo, Power, Result, State, Status,
 };
 
 use super::call::Uses;

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use banquet_sdk::{Context, Discard, Error, ErrorKind, Result};
 use banquet_sdk_tools::Owner;
+use futures::FutureExt;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Notify;
@@ -115,7 +116,7 @@ impl Plugin {
     /// is dropped: the next one finds it.
     pub(super) async fn lease(self: &Arc<Self>) -> Result<Lease> {
         let work = Owner::kept(self.clone().find_or_start());
-        let found = pipes()?.spawn(work).await;
+        let found = pipes()?.spawn(work.boxed()).await;
         found.unwrap_or_else(|_| Err(Error::cancelled()))
     }
 
@@ -234,7 +235,7 @@ impl Drop for Plugin {
         let all = self.shared.get_mut().take().into_iter().chain(idle);
         if let Ok(pipes) = pipes() {
             for process in all {
-                pipes.spawn(process.end());
+                pipes.spawn(process.end().boxed());
             }
         }
     }

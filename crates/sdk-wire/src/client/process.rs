@@ -9,11 +9,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use banquet_sdk::{
-    Context, Discard, Error, ErrorKind, Line, Mask, Output, Result, Stream, async_trait,
-};
+use banquet_macros::async_trait;
+use banquet_sdk::{Context, Discard, Error, ErrorKind, Line, Mask, Output, Result, Stream};
 use banquet_sdk_tools::process::{Bond, Ends, Started, exit_status, kill, kill_group};
+use banquet_sdk_tools::tasks::{self, join_all};
 use banquet_sdk_tools::{Gather, Owner, Secrets, script};
+use futures::FutureExt;
 use process_wrap::tokio::ChildWrapper;
 use serde_json::Value;
 use tokio::io::{AsyncRead, BufReader};
@@ -128,7 +129,7 @@ impl Process {
             ending: AtomicBool::new(false),
         });
         plugin.processes.add(&process);
-        pipes()?.spawn(process.clone().watch(child, bond, out, err));
+        pipes()?.spawn(process.clone().watch(child, bond, out, err).boxed());
         Ok(process)
     }
 
@@ -190,7 +191,7 @@ impl Process {
         err: ChildStderr,
     ) {
         let id = child.id();
-        let logging = tokio::spawn(self.clone().log(err));
+        let logging = tasks::spawn(self.clone().log(err));
         let mut reading = pin!(self.read(out));
         let mut violation = None;
         let mut read = false;
@@ -389,7 +390,7 @@ impl Processes {
         if !ends.is_empty() {
             // It cannot fail: nobody is left to inform.
             let _ = blocking(async move {
-                futures::future::join_all(ends).await;
+                join_all(ends).await;
                 Ok(())
             });
         }
@@ -459,6 +460,6 @@ pub(super) fn blocking<T: Send + 'static>(
 ) -> Result<T> {
     let (done, result) = std::sync::mpsc::channel();
     let work = Owner::kept(work);
-    pipes()?.spawn(async move { drop(done.send(work.await)) });
+    pipes()?.spawn(async move { drop(done.send(work.await)) }.boxed());
     result.recv().unwrap_or_else(|_| Err(Error::cancelled()))
 }

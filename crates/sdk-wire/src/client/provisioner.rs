@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Converged, Error, Finding, PluginInfo, Provisioner, Result, State,
-    async_trait,
 };
 
 use super::call::Uses;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Finding, LoginCommand, PluginInfo, Result, State, Target, Transport,
-    async_trait,
 };
 
 use super::call::{self, Uses};

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
-    Connection, Context, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier, async_trait,
+    Connection, Context, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier,
 };
 
 use super::call::Uses;

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Discard, Error, Line, LoginCommand, Output, PluginInfo, Result, State,
-    StateStore, Transport, async_trait,
+    StateStore, Transport,
 };
 use serde::Serialize;
 use serde_json::{Map, Value};

@@ -148,7 +148,7 @@ impl Plugins {
             endpoint,
         });
         let (asked, requests) = mpsc::unbounded_channel();
-        pipes()?.spawn(read(server.clone(), asked));
+        pipes()?.spawn(read(server.clone(), asked).boxed());
         runtime.block_on(work(server, requests));
         // Something may still hold a thread.
         runtime.shutdown_background();
@@ -222,7 +222,7 @@ async fn work(server: Arc<Server>, mut requests: mpsc::UnboundedReceiver<Asked>)
                     let (server, owner) = (server.clone(), owner.clone());
                     tasks.spawn(async move {
                         owner.own(server.answer(id, method, params)).await;
-                    });
+                    }.boxed());
                     drop(held);
                 }
                 None => break,

@@ -8,7 +8,8 @@
 use std::collections::HashMap;
 use std::path::Path;
 
-use banquet_sdk::{Error, Exec, Line, Machines, Output, Result, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, Exec, Line, Machines, Output, Result, Stream};
 use banquet_sdk_tools::process::Collect;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};

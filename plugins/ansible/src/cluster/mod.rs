@@ -15,10 +15,11 @@ mod settings;
 
 use std::path::PathBuf;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Batch, BatchProvisioner, BatchVerifier, Connection, Context, Converged, Error, Exec,
     ExitStatus, Finding, LocalPath, Machines, Output, Placement, PluginInfo, Provisioner, Result,
-    Shell, State, TestCase, Verifier, async_trait,
+    Shell, State, TestCase, Verifier,
 };
 use banquet_sdk_tools::tool;
 

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
-    Connection, Exec, ExitStatus, Identity, Line, Output, PortStream, Result, Stream, async_trait,
+    Connection, Exec, ExitStatus, Identity, Line, Output, PortStream, Result, Stream,
 };
 
 use crate::access::exec;

@@ -10,6 +10,7 @@ use banquet_sdk_tools::container::archive::{
 };
 use banquet_sdk_tools::outside::archive::LeftOut;
 use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use bollard::container::LogOutput;
 use bollard::query_parameters::{
     DownloadFromContainerOptionsBuilder, UploadToContainerOptionsBuilder,
@@ -135,8 +136,7 @@ fn packed(locals: &[&Path], owner: Owner) -> (DuplexStream, JoinHandle<std::io::
     let (near, far) = tokio::io::duplex(archive::BUFFER);
     let locals: Vec<PathBuf> = locals.iter().map(|path| path.to_path_buf()).collect();
     let bridge = SyncIoBridge::new(near);
-    let packing =
-        tokio::task::spawn_blocking(move || archive::pack_for(&locals, owner, bridge)?.shutdown());
+    let packing = spawn_blocking(move || archive::pack_for(&locals, owner, bridge)?.shutdown());
     (far, packing)
 }
 

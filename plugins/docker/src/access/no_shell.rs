@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, Result};
 
 use crate::access::exec;
 use crate::access::exec::Place;

@@ -4,9 +4,10 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, Section, State,
-    Status, Target, Transport, async_trait, lenient,
+    Status, Target, Transport, lenient,
 };
 use banquet_sdk_tools::container::LOGIN;
 use banquet_sdk_tools::tool::on_path;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, Result};
 use banquet_sdk_tools::compose::{Lifetime, NOT_STARTED};
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 use serde_json::Value;
 use tokio::time::Instant;
 

@@ -3,12 +3,13 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
-    PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status, async_trait,
+    PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status,
 };
 use banquet_sdk_tools::compose::{NAME, Program};
 

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use banquet_sdk::{CRASH_LOOP, Error, Health, Result, Status};
 use banquet_sdk_tools::compose::Lifetime;
+use banquet_sdk_tools::tasks::{join_all, try_join_all};
 use banquet_sdk_tools::tool::shorten_line;
 use bollard::models::{ContainerInspectResponse, HealthStatusEnum, RestartPolicyNameEnum};
-use futures::future::{join_all, try_join_all};
 use tokio::time::Instant;
 
 use super::explain::StartError;

@@ -1,7 +1,8 @@
 //! Measures a service as a container, and adds whether it may exit.
 
+use banquet_macros::async_trait;
 use banquet_sdk::monitor::{Ending, Monitor, Reading};
-use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk::{Context, Result, State};
 use banquet_sdk_tools::compose::Lifetime;
 
 use super::member;

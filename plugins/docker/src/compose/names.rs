@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 
 use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk_tools::tasks::try_join_all;
 use bollard::models::{ContainerInspectResponse, EndpointSettings};
-use futures::future::try_join_all;
 use serde_json::Value;
 
 use super::isolation::{entries, items};

@@ -2,7 +2,8 @@
 
 use std::sync::Mutex;
 
-use banquet_sdk::{Line, Output, OutputPosition, Result, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Line, Output, OutputPosition, Result, Stream};
 use banquet_sdk_tools::process::LineSplitter;
 use bollard::container::LogOutput;
 use bollard::query_parameters::LogsOptionsBuilder;

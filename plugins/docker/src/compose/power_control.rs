@@ -2,9 +2,10 @@
 
 use std::net::IpAddr;
 
+use banquet_macros::async_trait;
 use banquet_sdk::main_process::{Launch, MainProcess, Process};
 use banquet_sdk::power_control::{PowerControl, PowerFeature, Shutdown};
-use banquet_sdk::{Context, Error, Result, State, async_trait};
+use banquet_sdk::{Context, Error, Result, State};
 
 use super::driver::Compose;
 use super::settings::{Settings, docker_context};

@@ -3,7 +3,8 @@
 use std::collections::HashSet;
 use std::sync::Mutex;
 
-use banquet_sdk::{Line, Output, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::tool::Tail;
 
 use crate::engine::client::lock;

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use banquet_macros::async_trait;
 use banquet_sdk::project_copy::{PortOwner, ProjectCopy, ServicePort, SharedData};
-use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk::{Context, Result, State};
 use banquet_sdk_tools::files::locate;
 
 use super::explain::PROJECT_LABEL;

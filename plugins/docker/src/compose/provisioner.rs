@@ -1,9 +1,8 @@
 //! The provisioner `compose`. It only declares the settings of a converge: the kitchen gives that
 //! work to the driver, because it replaces the container.
 
-use banquet_sdk::{
-    Connection, Context, Converged, Error, PluginInfo, Provisioner, Result, State, async_trait,
-};
+use banquet_macros::async_trait;
+use banquet_sdk::{Connection, Context, Converged, Error, PluginInfo, Provisioner, Result, State};
 use banquet_sdk_tools::compose::NAME;
 
 use super::settings::Update;

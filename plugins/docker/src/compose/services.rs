@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_macros::async_trait;
 use banquet_sdk::project_copy::ProjectCopy;
-use banquet_sdk::{
-    Changes, Context, Health, OutputPosition, Result, Section, Services, State, async_trait,
-};
+use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Services, State};
 use banquet_sdk_tools::compose::Project;
 use serde_json::{Value, json};
 

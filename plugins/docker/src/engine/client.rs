@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, Result, State, wording};
+use banquet_sdk_tools::tasks::{self, spawn_blocking};
 use bollard::models::ImageSummary;
 use bollard::query_parameters::ListImagesOptionsBuilder;
 use bollard::{API_DEFAULT_VERSION, Docker};
@@ -119,7 +120,7 @@ impl Link {
         let monitor = Arc::new(monitor);
         Ok(Connected {
             client,
-            watching: AbortOnDropHandle::new(tokio::spawn(monitor.clone().watch())),
+            watching: AbortOnDropHandle::new(tasks::spawn(monitor.clone().watch())),
             monitor,
         })
     }
@@ -218,7 +219,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Runs `work` on a thread that may block.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
-    let joined = tokio::task::spawn_blocking(work).await;
+    let joined = spawn_blocking(work).await;
     joined.map_err(|error| Error::machine(error.to_string()))
 }
 

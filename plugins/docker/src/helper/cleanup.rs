@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Identity, Result};
 use banquet_sdk_tools::removal;
-use futures::future::try_join_all;
+use banquet_sdk_tools::tasks::try_join_all;
 
 use super::image;
 use crate::containers::{find, labels, remove};

@@ -10,9 +10,9 @@ use std::time::Duration;
 use banquet_helper::frame::{
     CHUNK, Frame, HEADER, Kind, VERSION, WINDOW, join_fields, split_fields,
 };
-use banquet_sdk::{
-    Error, Exchange, ExchangeFailure, PortStream, Relay, Result, async_trait, wording,
-};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, Exchange, ExchangeFailure, PortStream, Relay, Result, wording};
+use banquet_sdk_tools::tasks;
 use bollard::container::LogOutput;
 use bytes::Bytes;
 use futures::{StreamExt, future};
@@ -215,7 +215,7 @@ impl Session {
             Ok(Ok(_)) => return Err(shared.end("runs a program of another version".into())),
             _ => return Err(shared.end("did not start".into())),
         }
-        let task = tokio::spawn(carry_frames(shared.clone(), output, input, queue));
+        let task = tasks::spawn(carry_frames(shared.clone(), output, input, queue));
         Ok(Self {
             shared,
             _task: AbortOnDropHandle::new(task),
@@ -299,7 +299,7 @@ impl Session {
             // The stream keeps the helper running.
             let stream = Arc::new((call, self));
             let (writer, pipe) = tokio::io::duplex(CHUNK);
-            tokio::spawn(send_stream(pipe, stream.clone()));
+            tasks::spawn(send_stream(pipe, stream.clone()));
             Box::new(tokio::io::join(receive_stream(frames, stream), writer)) as _
         }))
     }

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Arc, Weak};
 
 use banquet_helper::frame::{Kind, join_fields};
-use banquet_sdk::async_trait;
+use banquet_macros::async_trait;
 use banquet_sdk::monitor::Effort;
 use banquet_sdk_tools::monitor::{Probe, Stack};
 #[cfg(target_os = "linux")]

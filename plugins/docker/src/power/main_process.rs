@@ -3,8 +3,9 @@
 
 use std::net::IpAddr;
 
+use banquet_macros::async_trait;
 use banquet_sdk::main_process::{Launch, MainProcess, Phase, Process};
-use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk::{Context, Result, State};
 
 use super::processes::Processes;
 use super::{free_addresses, last_addresses};

@@ -8,8 +8,8 @@ use std::net::IpAddr;
 
 use banquet_sdk::{Context, Error, Result, State};
 use banquet_sdk_tools::netlink::NETFILTER;
+use banquet_sdk_tools::tasks::try_join_all;
 use bollard::models::{EndpointIpamConfig, EndpointSettings};
-use futures::future::try_join_all;
 use serde_json::json;
 
 use super::last_addresses::Addresses;

@@ -1,6 +1,7 @@
 //! IPMI 2.0, through `ipmitool`.
 
-use banquet_sdk::{Error, Result, Stdin, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, Result, Stdin};
 use banquet_sdk_tools::http::Uri;
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::tool;

@@ -1,6 +1,7 @@
 //! The requests that Redfish and IPMI have in common.
 
-use banquet_sdk::{Error, ErrorKind, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, ErrorKind, Result};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerState {

@@ -4,7 +4,8 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use banquet_sdk::{Context, Error, ErrorKind, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::http::{Bytes, Method, Request, Response, Uri, excerpt};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::process::{self, Bond};
 use banquet_sdk_tools::scratch::Scratch;
+use banquet_sdk_tools::tasks;
 use banquet_sdk_tools::{files, private, tool};
 use if_addrs::Ifv4Addr;
 use rustix::process::{Pid, Signal, kill_process};
@@ -118,7 +119,7 @@ impl Dnsmasq {
                 }
                 Err(message) => return Err(explain(&boot.interface, &message)),
                 Ok(()) => {
-                    let log = AbortOnDropHandle::new(tokio::spawn(watch_requests(lines, clients)));
+                    let log = AbortOnDropHandle::new(tasks::spawn(watch_requests(lines, clients)));
                     return Ok(Self {
                         child,
                         _bond: bond,

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::tasks;
 use futures::TryStreamExt;
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
@@ -59,7 +60,7 @@ pub async fn start(
     let url = format!("{}/{}/start", site.origin, site.secret);
     Ok((
         url,
-        AbortOnDropHandle::new(tokio::spawn(serve(listener, site))),
+        AbortOnDropHandle::new(tasks::spawn(serve(listener, site))),
     ))
 }
 

@@ -4,7 +4,8 @@ use std::net::{SocketAddr, SocketAddrV4};
 use std::time::{Duration, Instant};
 
 use banquet_helper::response::{MAX_RESPONSE, is_complete};
-use banquet_sdk::{Error, Exchange, ExchangeFailure, Relay, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, Exchange, ExchangeFailure, Relay, Result};
 use tokio::io::AsyncReadExt;
 
 use super::client::SwitchClient;

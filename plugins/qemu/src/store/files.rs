@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::files::{if_exists, remove_if_exists};
 use banquet_sdk_tools::private;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -84,7 +85,7 @@ pub async fn copy(from: &Path, to: &Path) -> Result<()> {
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
-    tokio::task::spawn_blocking(work).await?
+    spawn_blocking(work).await?
 }
 
 pub fn remove_directory(path: &Path) -> Result<()> {

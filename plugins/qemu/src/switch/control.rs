@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use banquet_sdk_tools::tasks;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc::{self, Sender};
@@ -20,7 +21,7 @@ pub type Call = (Request, Sender<Vec<u8>>);
 pub async fn accept_calls(listener: UnixListener, calls: Sender<Call>) {
     loop {
         match listener.accept().await {
-            Ok((stream, _)) => drop(tokio::spawn(serve_client(stream, calls.clone()))),
+            Ok((stream, _)) => drop(tasks::spawn(serve_client(stream, calls.clone()))),
             // Too many open files, until other clients have left.
             Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
         }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::Result;
 use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::tasks;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -83,7 +84,7 @@ async fn run() -> io::Result<()> {
         let _ = server.refresh(&member.directory).await;
     }
     remove_if_exists(Path::new(CONTROL_SOCKET))?;
-    tokio::spawn(accept_calls(
+    tasks::spawn(accept_calls(
         UnixListener::bind(CONTROL_SOCKET)?,
         call_sender,
     ));

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::Path;
 
+use banquet_sdk_tools::tasks;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
@@ -32,8 +33,8 @@ impl FrameStream {
         let (outgoing, queue) = mpsc::channel(QUEUE_LENGTH);
         Ok(Self {
             outgoing,
-            reader: AbortOnDropHandle::new(tokio::spawn(read_frames(input, events, event))),
-            _writer: AbortOnDropHandle::new(tokio::spawn(write_frames(output, queue))),
+            reader: AbortOnDropHandle::new(tasks::spawn(read_frames(input, events, event))),
+            _writer: AbortOnDropHandle::new(tasks::spawn(write_frames(output, queue))),
         })
     }
 

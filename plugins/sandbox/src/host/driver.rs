@@ -4,12 +4,13 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::LinkControl;
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, Orphan, Peers,
-    PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting, async_trait,
+    PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::links::holders;
 use banquet_sdk_tools::outside::file::{INSTANT, within};

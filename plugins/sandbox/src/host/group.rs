@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::procfs::parse_routes;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use serde::{Deserialize, Serialize};
 
 use super::client::Helper;
@@ -100,7 +101,7 @@ impl Group {
     /// Waits for the lock and reads the file.
     pub async fn lock(cx: &Context) -> Result<Self> {
         let path = Self::path(cx);
-        let opening = tokio::task::spawn_blocking(move || {
+        let opening = spawn_blocking(move || {
             if let Some(directory) = path.parent() {
                 banquet_sdk_tools::private::directory(directory)?;
             }

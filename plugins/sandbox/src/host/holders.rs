@@ -3,7 +3,8 @@
 use std::process::Command;
 use std::sync::OnceLock;
 
-use banquet_sdk::{Context, Error, Result, State, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Context, Error, Result, State};
 use banquet_sdk_tools::links::holders::{self, Holder, Launcher};
 use banquet_sdk_tools::monitor::Stack;
 

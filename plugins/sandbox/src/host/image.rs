@@ -7,6 +7,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::tasks::spawn_blocking;
 
 use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
 use banquet_sdk_tools::outside::file::own_directory;
@@ -26,7 +27,7 @@ pub async fn lower(cx: &Context, rootfs: &str) -> Result<Option<PathBuf>> {
     }
     let cache = cx.kitchen_dir.join("cache/rootfs");
     let shown = path.display().to_string();
-    let unpacking = tokio::task::spawn_blocking(move || unpacked(&path, &cache));
+    let unpacking = spawn_blocking(move || unpacked(&path, &cache));
     let work = async {
         let done: io::Result<PathBuf> = unpacking.await.map_err(io::Error::other)?;
         done.map(Some).map_err(|error| {

@@ -5,7 +5,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use banquet_sdk::{Error, ExitStatus, Finding, Line, Output, State, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Error, ExitStatus, Finding, Line, Output, State};
 use serde::{Deserialize, Serialize};
 
 use super::keys;

@@ -1,7 +1,8 @@
 //! Network faults of a sandbox. The kitchen sends netlink messages into its network namespace.
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
-use banquet_sdk::{Context, Error, Links, Result, State, async_trait};
+use banquet_sdk::{Context, Error, Links, Result, State};
 use banquet_sdk_tools::addresses::parse_address;
 use banquet_sdk_tools::links::rules::derive_rules_with;
 use banquet_sdk_tools::links::{holders, kernel, shared_limits};

@@ -9,6 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::tasks::spawn_blocking;
 
 use crate::archive;
 use crate::wire::Owned;
@@ -42,7 +43,7 @@ pub async fn of_archive(cx: &Context, rootfs: &str, unpacked: &Path) -> Result<O
     if !path.is_file() {
         return Ok(None);
     }
-    let writing = tokio::task::spawn_blocking(move || {
+    let writing = spawn_blocking(move || {
         if !list.exists() {
             let text = serde_json::to_vec(&read_owners(archive::open(&path)?)?)?;
             // Several members can get here at once.

@@ -2,8 +2,9 @@
 
 use std::net::Ipv4Addr;
 
+use banquet_macros::async_trait;
 use banquet_sdk::power_control::{PowerControl, Shutdown};
-use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk::{Context, Result, State};
 use rustix::process::Signal;
 
 use super::driver::{LayerSource, SandboxDriver};

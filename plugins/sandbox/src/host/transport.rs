@@ -8,12 +8,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, OnceLock};
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, LoginCommand, Output, PluginInfo, PortStream,
-    Result, State, Stdin, Stream, Transport, async_trait,
+    Result, State, Stdin, Stream, Transport,
 };
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
 use banquet_sdk_tools::process::LineWriter;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
@@ -248,7 +250,7 @@ async fn stream(
 ) -> Result<()> {
     let (socket, _child) = call.into_blocking()?;
     let guard = Closing(socket.try_clone()?);
-    let done = tokio::task::spawn_blocking(move || work(&socket)).await;
+    let done = spawn_blocking(move || work(&socket)).await;
     drop(guard);
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {

@@ -4,9 +4,10 @@ mod systems;
 
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::{
     CaseStatus, Connection, Context, Error, ErrorKind, Finding, LocalPath, Placement, PluginInfo,
-    Result, Section, State, TestCase, Tests, Verifier, async_trait,
+    Result, Section, State, TestCase, Tests, Verifier,
 };
 use banquet_sdk_tools::lookup::tests_in;
 use schemars::JsonSchema;

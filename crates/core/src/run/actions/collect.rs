@@ -6,6 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Connection, Discard};
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};
@@ -42,7 +43,7 @@ pub(crate) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBu
 pub(crate) async fn report(job: &Job<'_>, place: &Place, path: &Path) {
     if let Some(run) = record_directory(job) {
         let (source, secrets) = (path.to_owned(), job.run.kitchen.secrets.clone());
-        let copy = tokio::task::spawn_blocking(move || MaskedCopy::store(&run, &source, &secrets));
+        let copy = spawn_blocking(move || MaskedCopy::store(&run, &source, &secrets));
         if let Ok(Err(error)) = copy.await {
             job.warn(&format!(
                 "make a masked copy of {}: {error}",

@@ -3,9 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use banquet_sdk::{
-    Connection, Error, Exec, ExitStatus, Machines, Output, PortStream, Shell, async_trait,
-};
+use banquet_macros::async_trait;
+use banquet_sdk::{Connection, Error, Exec, ExitStatus, Machines, Output, PortStream, Shell};
 
 use crate::matrix::Instance;
 use crate::plan::no_machine;

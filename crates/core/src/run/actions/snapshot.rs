@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{DiskAction, Power, Snapshots, Status};
+use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::{lookup, private};
-use futures::future::join_all;
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};

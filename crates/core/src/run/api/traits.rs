@@ -2,7 +2,8 @@
 
 use std::any::Any;
 
-use banquet_sdk::{State, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::State;
 use serde_json::Value;
 
 use super::handles::{FaultTarget, Machine, StepContext};

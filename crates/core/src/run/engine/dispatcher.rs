@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use banquet_sdk::names::RunId;
 use banquet_sdk_tools::Owner;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use tokio::sync::mpsc;
@@ -198,7 +199,7 @@ impl Dispatcher<'_> {
     /// Removes what killed kitchens left in the project's directory, and says so.
     async fn tidy(&self) {
         let kitchen = self.run.kitchen.project.kitchen();
-        let removed = tokio::task::spawn_blocking(move || crate::state::tidy(&kitchen)).await;
+        let removed = spawn_blocking(move || crate::state::tidy(&kitchen)).await;
         for notice in removed.unwrap_or_default() {
             self.run.sink.warn("", &notice).await;
         }

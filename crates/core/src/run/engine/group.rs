@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk_tools::cleanup;
-use futures::future::{BoxFuture, join_all};
+use banquet_sdk_tools::tasks::join_all;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use tokio::sync::mpsc;

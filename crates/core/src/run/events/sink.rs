@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Line, Output, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, State};
 use banquet_sdk_tools::addresses::{self, STATE_KEY, parse_address};
+use banquet_sdk_tools::tasks::join_all;
 use futures::FutureExt;
-use futures::future::join_all;
 
 use super::container_starts::unless_restarting;
 use super::rules::{Host, Presence, involves};

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::Exec;
-use futures::future::{BoxFuture, join_all};
+use banquet_sdk_tools::tasks::join_all;
+use futures::future::BoxFuture;
 
 use crate::event::{Cause, Failure};
 use crate::matrix::{Choice, Step};

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use banquet_sdk::RelayPlace;
 use banquet_sdk_tools::links;
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 use tokio::time::Instant;
 
 use super::addresses::{is_involved, known_hosts, refresh, refresh_or_warn};

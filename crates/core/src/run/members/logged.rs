@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result};
 
 /// Input and variables of commands are left out: secrets travel there.
 pub(crate) struct Logged {

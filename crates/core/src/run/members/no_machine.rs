@@ -3,7 +3,8 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Connection, Error, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Connection, Error, Exec, ExitStatus, Output, PortStream, Result};
 
 /// Fails each call with this error.
 pub(crate) struct NoMachine(pub fn() -> Error);

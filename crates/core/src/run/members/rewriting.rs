@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result};
 
 pub(crate) struct Rewriting<F>(pub Arc<dyn Connection>, pub F);
 

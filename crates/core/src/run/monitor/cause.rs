@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::monitor::Ending;
 use banquet_sdk::{Exec, Shell, wording};
+use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
 use banquet_sdk_tools::{Gather, Secrets, escapes};
 use tokio::time::{Instant, timeout};
@@ -98,7 +99,7 @@ pub(crate) async fn explain(
             .members
             .living()
             .map(|it| describe_logs(job, it, read_files(job, it), &failure));
-        let hints = futures::future::join_all(logs).await.concat();
+        let hints = join_all(logs).await.concat();
         failure.hints.extend(hints);
     }
     failure

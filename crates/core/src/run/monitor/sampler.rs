@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::Status;
 use banquet_sdk::monitor::{Effort, Ending, Monitor, Reading};
+use banquet_sdk_tools::tasks::join_all;
 use futures::{FutureExt, StreamExt};
 use tokio::time::{Instant, timeout};
 
@@ -48,7 +49,7 @@ pub(super) async fn close_monitors(job: &Job<'_>) {
             });
         }
     }
-    let _ = timeout(CLOSE_LIMIT, futures::future::join_all(closing)).await;
+    let _ = timeout(CLOSE_LIMIT, join_all(closing)).await;
 }
 
 /// Never returns.

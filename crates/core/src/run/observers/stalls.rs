@@ -6,6 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use banquet_sdk_tools::tasks;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::clock::{Clock, micros};
@@ -62,7 +63,7 @@ impl Stalls {
             taken_until: 0,
         }));
         let shared = state.clone();
-        let detector = tokio::spawn(async move {
+        let detector = tasks::spawn(async move {
             loop {
                 tokio::time::sleep(INTERVAL).await;
                 locked(&shared).read_clock();

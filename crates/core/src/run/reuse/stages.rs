@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banquet_sdk::{CaseStatus, Snapshots, Status};
 use banquet_sdk_tools::private;
-use futures::future::try_join_all;
+use banquet_sdk_tools::tasks::try_join_all;
 use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{CRASH_LOOP, Health, NETWORK_OWNER, Services};
 use banquet_sdk_tools::Gather;
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::event::{Cause, Failure};

@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use banquet_sdk::{Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream};
 use banquet_sdk_tools::escapes;
+use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
-use futures::future::join_all;
 
 use super::health::{is_service, learn_secrets, observe_health, service_driver};
 use super::table::ServiceTable;

@@ -1,7 +1,7 @@
 //! `during`: steps in the background of others. The main steps begin when the faults beside them are
 //! in force, and are cancelled if the background fails.
 
-use futures::future::join_all;
+use banquet_sdk_tools::tasks::join_all;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

@@ -6,9 +6,10 @@ mod forms;
 use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
+use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, LoginCommand, Output, PluginInfo, PortStream,
-    State, Stdin, Transport, async_trait,
+    State, Stdin, Transport,
 };
 use banquet_sdk_tools::process;
 use tempfile::TempDir;

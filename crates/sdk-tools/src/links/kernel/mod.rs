@@ -14,13 +14,13 @@ use std::io;
 
 use banquet_sdk::link_control::{Effect, Interfaces, PeerRule};
 use banquet_sdk::{Error, ErrorKind, Result};
-use futures::future::join_all;
 
 use super::rules::{Direction, Rule, needs_holders};
 use crate::addresses::{KERNEL_FILES, parse};
 use crate::monitor::Stack;
 use crate::netlink::nftables::{self, DELETE_RULES, DELETE_TABLE, NEW_TABLE, Table};
 use crate::netlink::{CREATE, NETFILTER, ROUTE, check_replies};
+use crate::tasks::join_all;
 pub use matching::match_packets;
 
 /// Leaves `assigned` to the driver. `None` if the kernel has no nftables.

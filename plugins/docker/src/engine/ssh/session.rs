@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk_tools::process::{self, Bond};
+use banquet_sdk_tools::tasks;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
@@ -89,7 +90,7 @@ impl Session {
             }
         }
         let (sender, running) = watch::channel(());
-        let supervisor = tokio::spawn(async move {
+        let supervisor = tasks::spawn(async move {
             let reason = exit.await;
             *loss.lock().unwrap_or_else(PoisonError::into_inner) = Some(reason);
             drop(sender);

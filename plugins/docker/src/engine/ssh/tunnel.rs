@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::scratch::Scratch;
+use futures::FutureExt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::Mutex;
@@ -53,7 +54,9 @@ impl Tunnel {
         Ok(Self {
             url: format!("unix://{}", socket.display()),
             loss,
-            server: AbortOnDropHandle::new(runtime.spawn(serve(listener, Arc::new(dialer)))),
+            server: AbortOnDropHandle::new(
+                runtime.spawn(serve(listener, Arc::new(dialer)).boxed()),
+            ),
         })
     }
 
@@ -79,7 +82,7 @@ async fn serve(listener: UnixListener, dialer: Arc<Dialer>) {
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
-                Ok((client, _)) => drop(connections.spawn(connect(client, dialer.clone()))),
+                Ok((client, _)) => drop(connections.spawn(connect(client, dialer.clone()).boxed())),
                 // The process is out of file descriptors.
                 Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
             },

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Mutex;
 
-use banquet_sdk::{Result, State, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Result, State};
 use banquet_sdk_tools::links::holders::{Holder, Launcher, apply};
 use banquet_test_kit::network_faults::{Namespaces, Network, check, scenarios};
 use banquet_test_kit::{check_command, require};

@@ -1,6 +1,7 @@
 //! The packet holders of a container: helper containers that outlive the kitchen.
 
-use banquet_sdk::{Context, Result, State, Status, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Context, Result, State, Status};
 use banquet_sdk_tools::links::holders::{self, Holder, Launcher};
 use bollard::models::ContainerInspectResponse;
 

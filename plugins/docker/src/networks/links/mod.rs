@@ -8,10 +8,9 @@ mod holders;
 use std::io;
 use std::sync::Arc;
 
+use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, PeerRule};
-use banquet_sdk::{
-    Context, Error, ErrorKind, LinkFault, Links, Result, State, Status, async_trait,
-};
+use banquet_sdk::{Context, Error, ErrorKind, LinkFault, Links, Result, State, Status};
 use banquet_sdk_tools::links::holders::{
     apply, explain_missing_support, kernel_cannot_delay, remove_all,
 };

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk_tools::tasks::join_all;
 use futures::FutureExt;
-use futures::future::join_all;
 
 use super::address::{Unreachable, find_unreachable};
 use super::forward::Lease;

@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use banquet_sdk::{PortStream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::PortStream;
 use banquet_sdk_tools::os::ports;
 use futures::StreamExt;
 use futures::future::select_all;

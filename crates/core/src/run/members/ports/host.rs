@@ -6,6 +6,7 @@ use std::time::Duration;
 use banquet_sdk::Error;
 use banquet_sdk::project_copy::{Publisher, ServicePort};
 use banquet_sdk_tools::os::ports::{PortLock, find_listener, is_served};
+use banquet_sdk_tools::tasks::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::forward::Forward;
@@ -100,9 +101,7 @@ async fn open(job: &Job<'_>, port: &ServicePort, number: u16) -> Result<(), Fail
 /// Describes who serves the host port of `port`, unless that is nobody or the cluster.
 pub(super) async fn find_other_server(job: &Job<'_>, port: &ServicePort) -> Option<String> {
     let (addresses, is_udp) = (port.host.clone(), port.is_udp);
-    let served = tokio::task::spawn_blocking(move || {
-        addresses.into_iter().find(|it| is_served(*it, is_udp))
-    });
+    let served = spawn_blocking(move || addresses.into_iter().find(|it| is_served(*it, is_udp)));
     let number = served.await.ok()??.port();
     let (copy, _, cx) = find_copy(job)?;
     if let Ok(Ok(Some(owner))) = timeout(ENGINE_LIMIT, copy.find_port_owner(&cx, number)).await {

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use banquet_sdk_tools::files::walk;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use regex::bytes::Regex;
 
 use crate::matrix::{Step, StepNode};
@@ -44,7 +45,7 @@ pub(super) async fn may_overlap_restart(
     }
     let search = || async {
         let root = job.run.kitchen.project.root.clone();
-        tokio::task::spawn_blocking(move || has_request(&root))
+        spawn_blocking(move || has_request(&root))
             .await
             .unwrap_or(true)
     };

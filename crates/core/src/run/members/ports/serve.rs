@@ -3,7 +3,8 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use banquet_sdk::{PortStream, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::PortStream;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{ExchangeFailure, Relay, wording};
+use banquet_sdk_tools::tasks;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -56,7 +57,7 @@ impl RelayedRequest {
     ) -> Result<(), Failure> {
         let (pacer, collector) = pace::pair(beat, record);
         let pacing = async move { pacer.run(|| self.send(&*relay)).await };
-        let task = AbortOnDropHandle::new(tokio::spawn(pacing));
+        let task = AbortOnDropHandle::new(tasks::spawn(pacing));
         collector.run(beat, record, scope).await?;
         task.await
             .map_err(|error| Failure::new(Cause::Internal, error.to_string()))

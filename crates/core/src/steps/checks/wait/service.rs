@@ -3,7 +3,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use banquet_sdk::{Health, Line, Output, OutputPosition, async_trait};
+use banquet_macros::async_trait;
+use banquet_sdk::{Health, Line, Output, OutputPosition};
 use banquet_sdk_tools::tool::plain;
 use regex::Regex;
 use serde::{Deserialize, Serialize};

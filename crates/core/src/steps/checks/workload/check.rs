@@ -6,6 +6,7 @@ use std::time::Instant;
 use banquet_history::{Model, Operation, Verdict};
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::tasks::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::reader::Reader;
@@ -71,7 +72,7 @@ pub(super) async fn built_in(
     let last_change = cx.evidence().last_change();
     let (started, dropped) = (Instant::now(), CancellationToken::new());
     let _guard = dropped.clone().drop_guard();
-    let verdict = tokio::task::spawn_blocking(move || {
+    let verdict = spawn_blocking(move || {
         let verdict = check.run(&history, &|| {
             dropped.is_cancelled() || started.elapsed() > timeout
         });

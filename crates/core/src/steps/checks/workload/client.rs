@@ -4,7 +4,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, async_trait, wording};
+use banquet_macros::async_trait;
+use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, wording};
+use banquet_sdk_tools::tasks;
 use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -49,7 +51,7 @@ impl Apart {
     async fn exec(runner: Runner, exec: Exec, stamps: Arc<Stamps>) -> Result<ExitStatus, Failure> {
         let work = Owner::kept(async move { runner.exec(exec, &*stamps).await });
         let mut apart = Self(None);
-        let ended = apart.0.insert(tokio::spawn(work)).await;
+        let ended = apart.0.insert(tasks::spawn(work)).await;
         apart.0 = None;
         ended
             .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?
