@@ -93,6 +93,7 @@ install_linters() {
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
     install_conda_package cargo-deny cargo-deny
+    install_conda_package actionlint actionlint
 }
 
 # Its manifest optimises all dependencies, which takes many minutes and saves only seconds of checking.
@@ -262,7 +263,6 @@ install_for_packages() {
     install_cross_compiler
     export HELPER_RUSTC=$tools/hosts/rust/bin/rustc
     install_conda_package mdbook mdbook
-    install_conda_package actionlint actionlint
     images+=(debian)
 }
 
