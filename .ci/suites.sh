@@ -58,6 +58,7 @@ run_quick() {
     stage "format and scripts"
     cargo fmt --all --check
     .ci/lint-scripts
+    actionlint
 
     stage "dependencies: features, licences, bans, sources, advisories"
     .ci/features
@@ -67,6 +68,9 @@ run_quick() {
     stage "the rest of clippy"
     finish_job clippy
     finish_job images quiet
+
+    stage "the list of public items"
+    tests/releases/list-api --check
 
     stage "the README's first command and tests/run, on a minimal Debian"
     check_readme
@@ -137,8 +141,12 @@ run_releases() {
                 --baseline-rustdoc "$library" --current-rustdoc "$scratch/api/${library##*/}" || status=1
         done
     done
+    for built in "$BANQUET_RELEASES"/*; do
+        stage "releases: the end-to-end tests of ${built##*/}"
+        tests/releases/run-tests "${built##*/}" "$CARGO_TARGET_DIR/debug/kitchen" || status=1
+    done
     test_suite releases
-    [ "$status" = 0 ] || echo "cargo-semver-checks has failed; see above." >&2
+    [ "$status" = 0 ] || echo "cargo-semver-checks or a test of a release has failed; see above." >&2
     return "$status"
 }
 
@@ -273,7 +281,6 @@ run_packages() {
     stage "packages: installation"
     install_suite packages
     stage "packages: release build"
-    actionlint
     # The README's command, for the last commit and with every driver. It installs into a directory
     # of this run, and leaves the contributor's `kitchen` alone.
     # shellcheck disable=SC2016 # expanded by the shell that runs it

@@ -55,6 +55,8 @@ const RELEASES: &[&[&str]] = &[
     ],
     // e52765d
     &["check", "serve", "step"],
+    // d0ead41
+    &["explore"],
 ];
 
 /// Options that may stand before a command and take the next word as their value.

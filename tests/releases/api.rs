@@ -5,6 +5,8 @@
 
 #[path = "20f5c1f/rust/mod.rs"]
 mod release_20f5c1f;
+#[path = "d0ead41/rust/mod.rs"]
+mod release_d0ead41;
 #[path = "e52765d/rust/mod.rs"]
 mod release_e52765d;
 #[path = "f80f04d/rust/mod.rs"]

@@ -4,10 +4,11 @@ use std::path::Path;
 
 use banquet_core::run::Outcome;
 use banquet_sdk::{CaseStatus, TestCase};
+use banquet_test_kit::releases::{files_below, recorded_stores};
 use serde_json::{Value, json};
 
 use super::super::html::live::LiveRun;
-use super::super::html::observations::TIMELINE;
+use super::super::html::observations::{Observations, TIMELINE};
 use super::super::sample::{SampleRun, failure, faults, place, planned};
 use super::super::*;
 use super::again::again;
@@ -210,6 +211,31 @@ fn each_report_has_the_reason_the_hints_and_the_files_once() {
     for text in [terminal, live, replay.text(Format::Terminal).unwrap()] {
         for part in ["got 500", "db | disk full", "daemon.log"] {
             assert_eq!(text.matches(part).count(), 1, "{part}: {text}");
+        }
+    }
+}
+
+#[test]
+fn timeline_of_a_release_is_read_whole() {
+    for folder in recorded_stores("explore") {
+        let mut files = files_below(&folder).into_iter();
+        let timeline = files.find(|file| file.ends_with(TIMELINE)).unwrap();
+        let mut observations = Observations::default();
+        observations.advance(&timeline);
+        assert!(!observations.is_incomplete(false));
+
+        let text = std::fs::read_to_string(&timeline).unwrap();
+        let lines: Vec<Value> = text.lines().map(|line| line.parse().unwrap()).collect();
+        let subject = &lines.iter().find(|line| line["kind"] == "fault").unwrap()["subject"];
+        let tracks = observations.tracks(subject.as_str().unwrap());
+        let conditions = tracks.members.values().map(Vec::len).sum();
+        for (kind, count) in [
+            ("fault", tracks.faults.len()),
+            ("flow", tracks.flows.len()),
+            ("member", conditions),
+        ] {
+            let is_counted = |line: &&Value| line["kind"] == kind && line["subject"] == *subject;
+            assert_eq!(lines.iter().filter(is_counted).count(), count, "{kind}");
         }
     }
 }

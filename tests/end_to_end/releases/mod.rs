@@ -2,6 +2,7 @@
 //! `tests/releases/COMMIT`; `src/cli/args/released.rs` checks the command lines.
 #![cfg(target_os = "linux")]
 
+mod exploration;
 mod stores;
 mod upgrade;
 

@@ -18,7 +18,7 @@ pub fn with_variables(project: Project) -> Project {
 }
 
 /// The project `name` as each release left it.
-fn stored_projects(name: &str) -> impl Iterator<Item = Project> {
+pub fn stored_projects(name: &str) -> impl Iterator<Item = Project> {
     recorded_stores(name).into_iter().map(|folder| {
         println!("{}", folder.display());
         let project = with_variables(Project::new());
@@ -134,5 +134,20 @@ fn a_compose_member_is_created_again_from_the_stored_model() {
         assert_eq!(read_model()["volumes"], stored["volumes"]);
         project.kitchen("destroy").succeeds();
         assert_eq!(labelled(&project), Vec::<String>::new());
+    }
+}
+
+#[test]
+#[ignore = "needs opentofu"]
+fn terraform_deployment_is_destroyed_from_the_stored_record() {
+    require("opentofu");
+    for project in stored_projects("terraform") {
+        let project = banquet_test_kit::opentofu::offline(project);
+        // Only the record still has the variable that the module demands.
+        let config = project.read("kitchen.yml").replace("file: deployed", "");
+        let project = project.file("kitchen.yml", &config);
+        assert!(project.has("deployed"));
+        project.kitchen("destroy").succeeds();
+        assert!(!project.has("deployed"));
     }
 }

@@ -152,3 +152,31 @@ fn site_with_the_server_of_e52765d_can_be_watched() {
         );
     }
 }
+
+#[test]
+#[ignore = "needs released-kitchen"]
+fn faults_on_one_port_stay_until_this_build_heals_them() {
+    require("sandbox");
+    let mut programs = released_programs();
+    // It had no faults on ports.
+    programs.retain(|program| !program.ends_with("e52765d/kitchen"));
+    assert!(!programs.is_empty());
+    // Nothing listens, so a packet that arrives is refused.
+    let connect = |code| {
+        let command = r#"timeout 3 bash -c \": </dev/tcp/b/81\""#;
+        format!(r#"{{step: exec a, command: "{command}", expect: {{exit_code: {code}}}}}"#)
+    };
+    for released in programs {
+        let project = new_project("faults").program(released);
+        project.kitchen("converge").succeeds();
+        run_step(&project, "{step: partition a > b, port: 81}");
+        run_step(&project, "{step: delay a > b, by: 10ms}");
+        run_step(&project, "{step: kill c, silent: true}");
+
+        let project = project.program(kitchen_path());
+        run_step(&project, "{step: reset a | b, port: 80}");
+        run_step(&project, &connect(124));
+        project.kitchen("heal").succeeds().prints("Healed: kill c");
+        run_step(&project, &connect(1));
+    }
+}

@@ -156,3 +156,18 @@ fn each_word_is_declared_once() {
         );
     }
 }
+
+#[test]
+fn placeholders_that_a_release_stored_lose_nothing() {
+    for folder in banquet_test_kit::releases::recorded_stores("faults") {
+        let record = crate::state::ClusterRecord::read(&folder.join(".kitchen"), "pair-p").unwrap();
+        let mut placeholders = record.broken;
+        placeholders.retain(|stored| stored.undo_command().is_some());
+        assert_eq!(placeholders.len(), 8);
+        for stored in placeholders {
+            assert!(stored.link_effect().is_some(), "{}", stored.step);
+            let read = stored.decode();
+            assert_eq!(read.fault.to_stored(&read.tag), stored.what);
+        }
+    }
+}

@@ -1,0 +1,4 @@
+mod plugin;
+mod program;
+#[rustfmt::skip]
+mod types;
