@@ -16,7 +16,7 @@ multisuites:
   steps:
   - concurrent: [converge web, converge db]
   - during:
-      heartbeat: {exec: "true", every: 50ms, count: 3}
+      heartbeat: {exec: "true", every: 50ms}
     steps:
     - {step: pause db, for: 100ms}
   - verify web

@@ -1,11 +1,11 @@
 ---
-my_id: app-p-1798789832
+my_id: app-p-1798793288
 address: "127.0.0.1"
 host_name: app-p
-instance_session_id: ddf0ffe9-7278-4f4e-84f8-4977c33fe92b
+instance_session_id: 3e207a0f-bafb-421f-b25f-faaf5dd21a0a
 last_attempted_action: converge
-last_action_id: 9dcb0483-fd43-4fac-8e5a-66c32a3f21c0
-last_kitchen_run_id: 51bdce54-86e3-4158-9003-5700e235be40
+last_action_id: f9e418f3-556f-4fd2-bec2-cedbbd2eee83
+last_kitchen_run_id: d0c2381a-cda2-4ce4-8757-02b0ef4c3119
 last_action: converge
 last_error: null
 made_by:

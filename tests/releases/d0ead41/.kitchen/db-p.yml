@@ -1,11 +1,11 @@
 ---
-my_id: db-p-1798789832
+my_id: db-p-1798793287
 address: "127.0.0.1"
 host_name: db-p
-instance_session_id: cbb03665-082b-4494-b7a4-e013aeeb8191
+instance_session_id: fe569f82-029d-437b-b38d-e4f6c01db881
 last_attempted_action: converge
-last_action_id: 08149026-5e41-4a41-8147-60a12c77e4b3
-last_kitchen_run_id: 69df7672-262a-4ec2-a7f5-ecad831f9140
+last_action_id: b4b1be53-3a4b-4b2d-b728-a2eed53b8f05
+last_kitchen_run_id: 2b80322a-5039-4f85-941e-a846792fec03
 last_action: converge
 last_error: null
 made_by:

@@ -1,9 +1,9 @@
 ---
 stub_id: one
-instance_session_id: 64da3121-7c75-49cc-bc15-121f3cebfe44
+instance_session_id: 0c70b369-14c3-4546-949f-6dad5f99ab8c
 last_attempted_action: create
-last_action_id: d793b1e2-eac8-4f6c-9662-809cbff0480f
-last_kitchen_run_id: 8a9934b0-1bf2-40cc-899b-d22793c48412
+last_action_id: 0330cfe6-e2da-4b01-81cc-aa9f8b98ef04
+last_kitchen_run_id: 3fb96ba0-bf02-4ff5-a720-896393b57c96
 last_action: create
 last_error: null
 made_by:

@@ -1,10 +1,10 @@
 ---
-my_id: solo-p-1798789833
+my_id: solo-p-1798793288
 address: "127.0.0.1"
-instance_session_id: 7d3a192e-43b1-45af-843c-5f7379fc0b02
+instance_session_id: 4507a010-1262-4490-b899-15ffb4e1a612
 last_attempted_action: verify
-last_action_id: 6493dcb7-3c03-416a-9014-cfac61eebc2b
-last_kitchen_run_id: 45dc1243-be84-48e5-9d65-48ff3a6da516
+last_action_id: 9e4c8913-65f6-4cc3-b1e4-cbeb3fa6e9db
+last_kitchen_run_id: 9bf57d3f-2c10-4436-bbed-71056b386a69
 last_action: setup
 last_error: "1 of 1 tests failed: is broken: it answers 500"
 made_by:

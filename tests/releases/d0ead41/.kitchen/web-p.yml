@@ -1,11 +1,11 @@
 ---
-my_id: web-p-1798789832
+my_id: web-p-1798793287
 address: "127.0.0.1"
 host_name: web-p
-instance_session_id: 32664cc7-46f3-435b-aa9e-912ddbf905ab
+instance_session_id: ec339eb8-dcd3-4302-b3f7-715207d0be14
 last_attempted_action: verify
-last_action_id: 97935e80-2e74-4641-b6c5-bc6c908a6381
-last_kitchen_run_id: 69df7672-262a-4ec2-a7f5-ecad831f9140
+last_action_id: 0e66ab91-6a05-454d-878f-8a1a0803cecd
+last_kitchen_run_id: 2b80322a-5039-4f85-941e-a846792fec03
 last_action: verify
 last_error: null
 made_by:

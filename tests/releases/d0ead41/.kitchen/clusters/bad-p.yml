@@ -1,5 +1,5 @@
 ---
-run: 51bdce54-86e3-4158-9003-5700e235be40
+run: d0c2381a-cda2-4ce4-8757-02b0ef4c3119
 gossiped: true
 format: 1
 steps:
