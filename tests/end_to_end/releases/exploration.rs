@@ -33,6 +33,8 @@ fn stored_exploration_is_resumed_with_its_finding() {
 fn stored_reproducer_fails_until_its_bug_is_fixed() {
     require("sandbox");
     for project in stored_projects("explore") {
+        // With the stored id, this project would share its machines with that of the other test.
+        std::fs::remove_file(project.path().join(".kitchen/project")).unwrap();
         let results = read_results(&project);
         let reproducer = results["findings"][0]["reproducer"].as_str().unwrap();
         let project = project.env("KITCHEN_YAML", reproducer);
