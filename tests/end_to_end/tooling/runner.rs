@@ -77,7 +77,7 @@ fn assert_selection(package: &Directory) -> String {
     );
     assert_eq!(take_marks(package), "boot");
 
-    run(package, "tests/run -q boot", 0);
+    run(package, "tests/run boot", 0);
     assert_eq!(take_marks(package), "boot_settings");
     assert!(run(package, "! FAIL=1 tests/run", 0).contains("The first level FAILED"));
     for name in ["real", "misspelt"] {
@@ -93,6 +93,7 @@ fn cargo_test_runs_each_test_in_its_level() {
     // An alias hides the subcommand.
     package.write(".cargo/config.toml", "alias.nextest = 'not-installed'");
     assert!(!assert_selection(&package).contains("Nextest run"));
+    run(&package, "tests/run -q boot", 0);
 }
 
 #[test]
