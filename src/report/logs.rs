@@ -2,6 +2,7 @@
 //! one a cluster, and `kitchen.log` with the headlines and troubles of the whole run. Those of
 //! instances and of the run have an `.ndjson` beside them ([`Structured`]).
 
+use std::fmt::Write;
 use std::io;
 use std::path::Path;
 
@@ -29,7 +30,10 @@ pub struct Logs {
     /// Output that waits to be joined by more, by the name of its log.
     output: FastMap<String, (Timestamp, Line)>,
     clock: Clock,
+    /// The process id as it follows the time: ` #4711`.
     pid: String,
+    /// A buffer that saves an allocation for each line.
+    file_name: String,
 }
 
 impl Logs {
@@ -43,7 +47,8 @@ impl Logs {
             structured: Structured::default(),
             output: FastMap::default(),
             clock: Clock::default(),
-            pid: std::process::id().to_string(),
+            pid: format!(" #{}", std::process::id()),
+            file_name: String::new(),
         })
     }
 
@@ -100,35 +105,36 @@ impl Logs {
     }
 
     fn put(&mut self, name: &str, at: Timestamp, line: &Line) -> io::Result<()> {
-        let severity = match line.level {
-            Level::Debug => "DEBUG",
-            Level::Info => " INFO",
-            Level::Warn => " WARN",
-            Level::Error => "ERROR",
-            Level::Fatal => "FATAL",
+        let (before_time, severity) = match line.level {
+            Level::Debug => ("D, [", "] DEBUG -- "),
+            Level::Info => ("I, [", "]  INFO -- "),
+            Level::Warn => ("W, [", "]  WARN -- "),
+            Level::Error => ("E, [", "] ERROR -- "),
+            Level::Fatal => ("F, [", "] FATAL -- "),
         };
         let program = if name == "kitchen" { "Kitchen" } else { name };
-        let mark = match &line.instance {
-            _ if line.kind == Kind::Banner => ["-----> ", "", ""],
-            Some(instance) if instance != name => ["[", instance, "] "],
-            _ => [""; 3],
-        };
-        let initial = &severity.trim_start()[..1];
         let head = [
-            initial,
-            ", [",
+            before_time,
             self.clock.stamp(at),
-            " #",
             &self.pid,
-            "] ",
             severity,
+            program,
         ];
+        let mark: &[&str] = match &line.instance {
+            _ if line.kind == Kind::Banner => &[": -----> "],
+            Some(instance) if instance != name => &[": [", instance, "] "],
+            _ => &[": "],
+        };
         let text = safe(&line.text, false);
-        let parts = [&head[..], &[" -- ", program, ": "], &mark, &[&text, "\n"]];
-        self.files.add(&[name, ".log"].concat(), |file| {
-            for part in parts.into_iter().flatten() {
-                file.extend_from_slice(part.as_bytes());
+        name.clone_into(&mut self.file_name);
+        self.file_name.push_str(".log");
+        self.files.add(&self.file_name, |file| {
+            for parts in [&head[..], mark, &[&text]] {
+                for part in parts {
+                    file.extend_from_slice(part.as_bytes());
+                }
             }
+            file.push(b'\n');
         })?;
         if name != "kitchen" && !self.instances.contains(name) {
             return Ok(());
@@ -198,10 +204,9 @@ impl Clock {
         } else if at != self.at {
             // Before 1970 a part of a second is below zero; no run was then.
             let micros = at.subsec_microsecond().unsigned_abs();
-            let digits = (0..6).rev().map(|place| micros / 10_u32.pow(place) % 10);
             self.stamp.truncate(self.stamp.len() - 6);
-            self.stamp
-                .extend(digits.filter_map(|digit| char::from_digit(digit, 10)));
+            // A string accepts everything.
+            let _ = write!(self.stamp, "{micros:06}");
         }
         self.at = at;
         &self.stamp

@@ -61,11 +61,19 @@ impl Printer {
             (_, _, Kind::Banner) => (format!("\u{1b}[1;{}m", self.colour(line)), "\u{1b}[0m"),
             _ => (String::new(), ""),
         };
-        match self.name(line) {
-            Some(name) => writeln!(out, "{open}{mark}{close} {name} {open}{text}{close}"),
-            None if text.is_empty() && line.kind == Kind::Output => writeln!(out),
-            None => writeln!(out, "{open}{mark} {text}{close}"),
+        let name = self.name(line);
+        let parts: &[&str] = match &name {
+            Some(name) => &[&open, mark, close, " ", name, " ", &open, &text, close],
+            None if text.is_empty() && line.kind == Kind::Output => &[],
+            None => &[&open, mark, " ", &text, close],
+        };
+        // `writeln!` is slower, which counts in a flood of output.
+        for part in parts {
+            if !part.is_empty() {
+                out.write_all(part.as_bytes())?;
+            }
         }
+        out.write_all(b"\n")
     }
 
     /// `[web1-centos-7]`, where it is not clear otherwise whose line it is.
@@ -75,7 +83,7 @@ impl Printer {
         Some(if self.colours {
             format!("\u{1b}[{}m[{instance}]\u{1b}[0m", self.colour(line))
         } else {
-            format!("[{instance}]")
+            ["[", instance, "]"].concat()
         })
     }
 

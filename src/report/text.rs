@@ -46,8 +46,7 @@ pub fn short<'a>(name: &'a str, platforms: &[String]) -> &'a str {
 /// sequences are taken out, of what was overwritten (`10%\r20%`) the last stays. With `colours`,
 /// colour sequences stay and are closed at the end.
 pub fn safe(line: &str, colours: bool) -> Cow<'_, str> {
-    let is_printable = |byte| matches!(byte, b' '..=b'~');
-    if line.bytes().all(is_printable) || !line.chars().any(unsafe_character) {
+    if escapes::is_printable_ascii(line) || !line.chars().any(unsafe_character) {
         return Cow::Borrowed(line);
     }
     let line = line.trim_end_matches('\r');

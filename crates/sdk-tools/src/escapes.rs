@@ -34,15 +34,30 @@ pub fn pieces(line: &str) -> impl Iterator<Item = (usize, Piece<'_>)> {
 
 /// Whether all of `line` is shown, as nearly every line is.
 pub fn is_plain(line: &str) -> bool {
-    // Without a branch a byte, so that many are looked at at once.
-    let any = |bytes: &[u8]| {
-        bytes
-            .iter()
-            .fold(false, |any, byte| any | is_suspicious(*byte))
-    };
-    let (chunks, rest) = line.as_bytes().as_chunks::<32>();
-    let suspicious = chunks.iter().any(|chunk| any(chunk)) || any(rest);
-    !suspicious || !line.chars().any(is_hidden)
+    is_printable_ascii(line) || !line.chars().any(is_hidden)
+}
+
+/// Whether every byte is in the range from the space to the tilde.
+///
+/// Each line of output is tested several times. The release profile does not vectorise loops, so this
+/// function takes eight bytes at a time.
+#[doc(hidden)]
+pub fn is_printable_ascii(text: &str) -> bool {
+    const ONES: u64 = u64::from_ne_bytes([1; 8]);
+    const SPACES: u64 = u64::from_ne_bytes([b' '; 8]);
+    const HIGH_BITS: u64 = u64::from_ne_bytes([0x80; 8]);
+
+    let (words, rest) = text.as_bytes().as_chunks::<8>();
+    for word in words {
+        let word = u64::from_ne_bytes(*word);
+        // A byte outside of the range sets its high bit in at least one of these.
+        let below_space = word.wrapping_sub(SPACES);
+        let above_tilde = word.wrapping_add(ONES);
+        if (below_space | above_tilde) & HIGH_BITS != 0 {
+            return false;
+        }
+    }
+    rest.iter().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
 /// What of `line` is shown.
@@ -127,6 +142,20 @@ mod tests {
         assert!(is_plain("a\tb\nü 東 ‰ ©"));
         assert_eq!(shown(line), "abce");
         assert_eq!(shown("a\tb\nü\u{200b} 東\u{7f} ‰ ©"), "a\tb\nü 東 ‰ ©");
+    }
+
+    #[test]
+    fn unprintable_character_is_found_at_every_position() {
+        for character in ('\0'..='\u{100}').chain(['\u{feff}', char::MAX]) {
+            for filler in [" ", "~"] {
+                for position in 0..=18 {
+                    let mut text = filler.repeat(18);
+                    text.insert(position, character);
+                    let expected = matches!(character, ' '..='~');
+                    assert_eq!(is_printable_ascii(&text), expected, "{text:?}");
+                }
+            }
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::io::{self, Write};
 
 use banquet_sdk::Stream;
+use banquet_sdk_tools::escapes::is_printable_ascii;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -64,7 +65,7 @@ impl<'a> Printed<'a> {
         let mut separator: &[u8] = br#","text":""#;
         for line in self.text.split('\n') {
             out.write_all(std::mem::replace(&mut separator, br"\n"))?;
-            if needs_escapes(line) {
+            if may_need_escapes(line) {
                 json.clear();
                 serde_json::to_writer(&mut json, line)?;
                 out.write_all(&json[1..json.len() - 1])?;
@@ -91,9 +92,6 @@ impl<'a> Printed<'a> {
     }
 }
 
-/// Without an early exit, the compiler tests many bytes at once.
-fn needs_escapes(text: &str) -> bool {
-    let is_special =
-        |byte: u8| u8::from(byte < b' ') | u8::from(byte == b'"') | u8::from(byte == b'\\');
-    text.bytes().fold(0, |found, byte| found | is_special(byte)) != 0
+fn may_need_escapes(text: &str) -> bool {
+    !is_printable_ascii(text) || memchr::memchr2(b'"', b'\\', text.as_bytes()).is_some()
 }

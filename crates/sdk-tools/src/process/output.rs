@@ -172,7 +172,7 @@ impl LineSplitter {
     /// Takes a chunk; gives the lines that are whole with it.
     pub fn push(&mut self, chunk: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
-        for piece in chunk.split_inclusive(|byte| *byte == b'\n') {
+        for piece in split_after_line_ends(chunk) {
             if self.utf16.is_some() {
                 self.push_utf16(piece, &mut lines);
                 continue;
@@ -204,7 +204,7 @@ impl LineSplitter {
         };
         let (converted, has_ended) = utf16.convert(bytes);
         self.utf16 = (!has_ended).then_some(utf16);
-        for piece in converted.split_inclusive(|byte| *byte == b'\n') {
+        for piece in split_after_line_ends(&converted) {
             self.line.extend_from_slice(piece);
             self.take_lines(lines);
         }
@@ -226,10 +226,22 @@ impl LineSplitter {
             Some(text) => text.strip_suffix(b"\r").unwrap_or(text),
             None => line,
         };
-        let text = String::from_utf8_lossy(text).into_owned();
+        // The strict check is several times faster than the lossy one.
+        let text = match str::from_utf8(text) {
+            Ok(valid) => valid.to_owned(),
+            Err(_) => String::from_utf8_lossy(text).into_owned(),
+        };
         self.line.drain(..length);
         text
     }
+}
+
+/// Like `split_inclusive`, which would look at one byte at a time.
+fn split_after_line_ends(mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || {
+        let length = memchr::memchr(b'\n', rest).map_or(rest.len(), |index| index + 1);
+        rest.split_off(..length).filter(|piece| !piece.is_empty())
+    })
 }
 
 /// Where the UTF-8 character around `at` begins; `at` itself where there is none.

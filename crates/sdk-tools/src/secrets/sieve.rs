@@ -68,8 +68,7 @@ impl Sieve {
 }
 
 fn block(bytes: &[u8]) -> usize {
-    let [a, b, c] = [bytes[0], bytes[1], bytes[2]].map(usize::from);
-    ((a << 10) ^ (b << 5) ^ c) % SIZE
+    ((usize::from(bytes[0]) << 10) ^ (usize::from(bytes[1]) << 5) ^ usize::from(bytes[2])) % SIZE
 }
 
 fn begin(bytes: &[u8]) -> usize {

@@ -26,7 +26,8 @@ pub(crate) fn failure(script: &str) -> Failure {
 /// The script in a shell's message `SCRIPT: line 3: …`, if the message shows that it was misread.
 pub(crate) fn find_script(line: &str) -> Option<&str> {
     let has_complaint = COMPLAINTS.iter().any(|end| line.ends_with(end));
-    if !has_complaint && !line.contains(": \u{FEFF}#!") {
+    let has_byte_order_mark = !line.is_ascii() && line.contains(": \u{FEFF}#!");
+    if !has_complaint && !has_byte_order_mark {
         return None;
     }
     let (script, rest) = line.split_once(": ")?;

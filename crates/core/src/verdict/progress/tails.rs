@@ -41,19 +41,13 @@ impl Tails {
             };
         }
         let tail = &mut self.all[self.recent].1;
+        // During a run, nearly every event has one line.
+        if memchr::memchr(b'\n', text.as_bytes()).is_none() {
+            return append_line(tail, text);
+        }
         let start = text.rmatch_indices('\n').nth(TAIL - 1);
         for line in text[start.map_or(0, |(at, _)| at + 1)..].split('\n') {
-            let mut kept = match tail.len() {
-                TAIL => tail.pop_front().unwrap_or_default(),
-                _ => String::new(),
-            };
-            kept.clear();
-            let end = match line.len() {
-                ..=WIDTH => None,
-                _ => line.char_indices().nth(WIDTH).map(|(at, _)| at),
-            };
-            kept.push_str(&line[..end.unwrap_or(line.len())]);
-            tail.push_back(kept);
+            append_line(tail, line);
         }
     }
 
@@ -116,6 +110,20 @@ impl Tails {
             None => self.known.get(place).map(|index| &self.all[*index].1),
         }
     }
+}
+
+fn append_line(tail: &mut VecDeque<String>, line: &str) {
+    let mut kept = match tail.len() {
+        TAIL => tail.pop_front().unwrap_or_default(),
+        _ => String::new(),
+    };
+    kept.clear();
+    let end = match line.len() {
+        ..=WIDTH => None,
+        _ => line.char_indices().nth(WIDTH).map(|(at, _)| at),
+    };
+    kept.push_str(&line[..end.unwrap_or(line.len())]);
+    tail.push_back(kept);
 }
 
 /// Whether `inner` is the step at `outer`, or within it.
