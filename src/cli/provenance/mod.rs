@@ -50,8 +50,10 @@ pub fn observe(root: &Path, configuration: Option<&Config>, command: &str) -> Pr
     tested.command = command.into();
     if let Some(configuration) = configuration {
         let whole = digest(configuration, LocalFile::AsWritten);
-        let shared = digest(configuration, LocalFile::WithoutAgentSettings);
-        tested.shared_digest = (shared != whole).then_some(shared);
+        if configuration.files.local.is_some() {
+            let shared = digest(configuration, LocalFile::WithoutAgentSettings);
+            tested.shared_digest = (shared != whole).then_some(shared);
+        }
         tested.digest = Some(whole);
     }
     // A job in a container often has no git, or one that distrusts the directory.
