@@ -296,7 +296,7 @@ fn the_example_of_changes_works_as_it_stands() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox, user-sandbox"]
 fn the_readme_example_finds_its_bug_and_passes_with_the_fix() {
     require("sandbox");
     require("user-sandbox");

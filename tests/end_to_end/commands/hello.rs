@@ -74,7 +74,7 @@ fn the_same_passes_on_docker_with_redis() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn members_live_from_one_command_to_the_next() {
     require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
@@ -98,7 +98,7 @@ fn members_live_from_one_command_to_the_next() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn copies_of_one_job_do_not_touch_each_other() {
     require("sandbox");
     let jobs: Vec<Project> = (0..3)

@@ -106,7 +106,7 @@ fn each_change_runs_the_right_steps(mut project: Project) -> Project {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn each_change_runs_the_right_steps_on_sandboxes() {
     require("sandbox");
     each_change_runs_the_right_steps(chain("sandbox"));
@@ -128,7 +128,7 @@ fn each_change_runs_the_right_steps_on_docker() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn plan_and_reports_say_what_is_reused_and_why_not() {
     require("sandbox");
     let project = chain("sandbox");
@@ -174,7 +174,7 @@ fn single(top: &str, steps: &str) -> Project {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn what_cannot_be_known_to_be_valid_runs_again() {
     require("sandbox");
     for (top, second, first) in [
@@ -237,7 +237,7 @@ fn without_snapshots_only_untouched_living_machines_are_reused() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
     require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
@@ -257,7 +257,7 @@ fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, sandbox"]
 fn start_does_not_hide_a_service_that_the_converge_forgot() {
     let config = "driver: DRIVER\nprovisioner: {name: shell}\nplatforms: [{name: p}]\n\
         verifier: {name: shell, remote_exec: true, command: test -e /pid}\n\
@@ -289,7 +289,7 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
     require("sandbox");
     require("nftables");

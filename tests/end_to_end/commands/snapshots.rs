@@ -70,7 +70,7 @@ fn disks_come_back(project: &Project, other: &Project) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox, user-sandbox"]
 fn sandboxes_come_back_also_in_another_project() {
     require("sandbox");
     require("user-sandbox");
@@ -141,7 +141,7 @@ fn a_volume_is_refused_and_the_members_go_on() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn start_runs_once_after_each_later_power_on_and_ready_is_awaited() {
     require("sandbox");
     let keys = "start: ['echo >>/starts', '(sleep 0.2; touch /run/up) &'], ready: {file: /run/up}";

@@ -126,7 +126,7 @@ fn moment(out: &str, columns: u16, texts: &[&str]) -> Option<Vec<String>> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs terminal"]
 fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
     require("terminal");
     for (columns, figures, member) in [
@@ -205,7 +205,7 @@ fn log_in(driver: &str) {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, terminal"]
 fn login_opens_a_shell_on_a_container() {
     require("terminal");
     require("docker");

@@ -15,7 +15,7 @@ fn project() -> Project {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
     require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
@@ -40,7 +40,7 @@ fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
     require("sandbox");
     for arguments in ["watch", "watch --poll"] {
@@ -64,7 +64,7 @@ fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_change_cancels_what_it_has_made_pointless() {
     require("sandbox");
     for file in ["bootstrap.sh", "checks/a"] {
@@ -97,7 +97,7 @@ fn a_test_that_writes_its_own_input_gets_a_verdict() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox, terminal"]
 fn keys_test_again_and_open_a_shell() {
     require("sandbox");
     require("terminal");

@@ -45,7 +45,7 @@ fn policy_restarts_process_1_and_the_child_of_an_init() {
 
 /// The kitchen may not signal the process of another user itself.
 #[test]
-#[ignore = "needs compose"]
+#[ignore = "needs compose, root"]
 fn helper_crashes_the_main_process() {
     require("compose");
     require("root");

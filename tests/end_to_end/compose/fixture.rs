@@ -28,7 +28,7 @@ fn passes_the_gate() {
 }
 
 #[test]
-#[ignore = "needs curl, compose, docker-redis, docker-haproxy"]
+#[ignore = "needs curl, compose, docker-redis, docker-haproxy, root"]
 fn passes_the_gate_without_a_route() {
     require_tools();
     require("curl");

@@ -30,7 +30,7 @@ networks:
 }
 
 #[test]
-#[ignore = "needs compose"]
+#[ignore = "needs compose, root"]
 fn silent_kill_leaves_connections_open_in_every_network() {
     require("compose");
     require("root");
@@ -86,7 +86,7 @@ fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
 }
 
 #[test]
-#[ignore = "needs compose"]
+#[ignore = "needs compose, root"]
 fn old_address_stays_dead_across_commands_without_a_route() {
     require("compose");
     require("root");

@@ -19,7 +19,7 @@ fn the_example_is_valid_and_warns_of_nothing() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn the_example_is_planned_without_a_warning() {
     // The plan asks whether this machine can set the network faults.
     require("sandbox");

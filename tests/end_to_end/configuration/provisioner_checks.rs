@@ -155,7 +155,7 @@ fn a_missing_workstation_tool_stops_a_run_but_not_validate() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn a_failed_installer_download_names_address_and_reason() {
     require("sandbox");
     require("python3");

@@ -22,7 +22,7 @@ fn project(top: &str, steps: &str) -> Project {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn scripts_on_a_member_give_the_results_of_clean_ones() {
     require("sandbox");
     let test = "test/integration/a/bash/a_test.sh";

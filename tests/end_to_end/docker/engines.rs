@@ -48,14 +48,14 @@ fn assert_right_verdicts_with_docker(project: &Project, path: &str) {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn local_engine_as_root() {
     require_docker();
     assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, ordinary-user, root"]
 fn local_engine_as_a_member_of_its_group() {
     require_docker();
     require("ordinary-user");
@@ -65,7 +65,7 @@ fn local_engine_as_a_member_of_its_group() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn no_route_to_the_containers() {
     require_docker();
     let project = without_route(Project::copy_of(FIXTURE), "");
@@ -73,7 +73,7 @@ fn no_route_to_the_containers() {
 }
 
 #[test]
-#[ignore = "needs docker-debian, docker, nftables"]
+#[ignore = "needs docker-debian, docker, nftables, root"]
 fn job_container_with_the_socket() {
     require_docker();
     require("docker-debian");
@@ -89,7 +89,7 @@ fn job_container_with_the_socket() {
 }
 
 #[test]
-#[ignore = "needs remote-engine, docker, nftables"]
+#[ignore = "needs remote-engine, docker, nftables, root"]
 fn remote_engine_with_tls() {
     require_docker();
     require("remote-engine");
@@ -99,7 +99,7 @@ fn remote_engine_with_tls() {
 }
 
 #[test]
-#[ignore = "needs remote-engine, docker, nftables"]
+#[ignore = "needs remote-engine, docker, nftables, root"]
 fn remote_engine_by_ssh() {
     require_docker();
     require("remote-engine");
@@ -109,7 +109,7 @@ fn remote_engine_by_ssh() {
 }
 
 #[test]
-#[ignore = "needs podman, docker, nftables"]
+#[ignore = "needs podman, docker, nftables, root"]
 fn podman_with_and_without_a_route() {
     require_docker();
     require("podman");
@@ -123,7 +123,7 @@ fn podman_with_and_without_a_route() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn an_answer_from_another_machine_at_the_address_is_not_a_route() {
     require_docker();
     // The namespace answers for every address, as another engine with the same subnet would.
@@ -156,7 +156,7 @@ fn helpers(project: &Project) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn a_published_port_without_a_listener_fails_the_wait() {
     require_docker();
     let steps = "\n  - {step: wait web, port: 5432, timeout: 3s}\n  - converge app";
@@ -177,7 +177,7 @@ const LONG_HEARTBEAT: &str = "
     steps: [{step: run, command: 'echo beating$((1+1)); sleep 100'}]";
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn a_killed_helper_is_not_an_outage() {
     require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
@@ -192,7 +192,7 @@ fn a_killed_helper_is_not_an_outage() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
     require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
@@ -213,7 +213,7 @@ fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
     require_docker();
     let driver = "run_command: [httpd, -f, -p, '8080', -h, /etc]";
@@ -231,7 +231,7 @@ fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
     require_docker();
     let steps = "
@@ -245,7 +245,7 @@ fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
 }
 
 #[test]
-#[ignore = "needs curl, docker, nftables"]
+#[ignore = "needs curl, docker, nftables, root"]
 fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
     require_docker();
     require("curl");
@@ -263,7 +263,7 @@ fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn a_published_port_on_another_machine_is_not_an_outage() {
     require_docker();
     let steps = "\n  - converge web app\n  - heartbeat: {tcp: 'localhost:PORT', count: 2}";
@@ -287,7 +287,7 @@ fn a_published_port_on_another_machine_is_not_an_outage() {
 }
 
 #[test]
-#[ignore = "needs curl, docker, nftables"]
+#[ignore = "needs curl, docker, nftables, root"]
 fn an_instance_without_a_cluster_has_its_ports() {
     require_docker();
     require("curl");
@@ -306,7 +306,7 @@ suites: [{{name: web}}]"
 }
 
 #[test]
-#[ignore = "needs python3, docker, nftables"]
+#[ignore = "needs python3, docker, nftables, root"]
 fn large_transfers_pass_through_the_helper_in_both_directions() {
     require_docker();
     require("python3");
@@ -327,7 +327,7 @@ assert stream.makefile('rb').read() == data
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn the_helper_sets_the_same_rules_as_nft() {
     require_docker();
     let steps = "
@@ -399,7 +399,7 @@ fn rules_of_web(project: &Project) -> String {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn peers_are_written_for_an_image_with_another_user() {
     require_docker();
     let steps = "\n  - {step: exec app web, command: 'id -u | grep 1500 && grep web /etc/hosts $KITCHEN_PEERS_FILE'}";
@@ -408,7 +408,7 @@ fn peers_are_written_for_an_image_with_another_user() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn names_resolve_in_a_read_only_container() {
     require_docker();
     let steps = "\n  - {step: exec app web, command: grep app-linux /etc/hosts}";
@@ -417,7 +417,7 @@ fn names_resolve_in_a_read_only_container() {
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn an_image_without_a_shell_gets_its_peers_and_faults() {
     require_docker();
     let dockerfile = "FROM banquet/busybox:1 AS tools\nFROM scratch\n\

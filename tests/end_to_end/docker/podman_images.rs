@@ -14,7 +14,7 @@ fn project(podman: &Podman, driver: &str, check: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs docker, podman"]
+#[ignore = "needs docker, podman, root"]
 fn dokken_has_chef() {
     require("docker");
     require("root");
@@ -34,7 +34,7 @@ fn dokken_has_chef() {
 }
 
 #[test]
-#[ignore = "needs docker, podman"]
+#[ignore = "needs docker, podman, root"]
 fn gc_removes_lost_snapshots_and_built_images() {
     require("docker");
     require("root");

@@ -35,7 +35,7 @@ fn with_all_faults() -> Project {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, root"]
 fn container_crashes_dies_silently_moves_and_is_recreated() {
     require("docker");
     require("root");
@@ -75,7 +75,7 @@ fn peers_learn_a_new_address_after_a_crash() {
 }
 
 #[test]
-#[ignore = "needs docker, podman"]
+#[ignore = "needs docker, podman, root"]
 fn podman_has_the_same_faults() {
     require("docker");
     require("root");

@@ -58,7 +58,7 @@ fn wait_until_logged_out(engine: &RemoteEngine) {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn a_whole_test_over_ssh_needs_one_login() {
     require_tools();
     // Without forwarding, each connection is a `docker system dial-stdio`.
@@ -74,7 +74,7 @@ fn a_whole_test_over_ssh_needs_one_login() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root, terminal"]
 fn a_context_names_an_ssh_alias_and_a_socket() {
     require_tools();
     require("terminal");
@@ -98,7 +98,7 @@ fn a_context_names_an_ssh_alias_and_a_socket() {
 }
 
 #[test]
-#[ignore = "needs testinfra, docker, remote-engine"]
+#[ignore = "needs testinfra, docker, remote-engine, root"]
 fn tools_reach_the_container_on_a_remote_engine() {
     require_tools();
     require("testinfra");
@@ -122,7 +122,7 @@ fn tools_reach_the_container_on_a_remote_engine() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn a_refused_login_shows_the_message_of_ssh() {
     require_tools();
     let engine = RemoteEngine::ssh_with("PubkeyAuthentication no");
@@ -133,7 +133,7 @@ fn a_refused_login_shows_the_message_of_ssh() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn a_killed_kitchen_leaves_no_ssh_connection() {
     require_tools();
     let engine = RemoteEngine::ssh();
@@ -146,7 +146,7 @@ fn a_killed_kitchen_leaves_no_ssh_connection() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
     require_tools();
     for signal in ["KILL", "STOP"] {
@@ -162,7 +162,7 @@ fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn tls_works_and_explains_wrong_certificates() {
     require_tools();
     let (engine, stranger) = (RemoteEngine::tls(), RemoteEngine::tls());
@@ -177,7 +177,7 @@ fn tls_works_and_explains_wrong_certificates() {
 }
 
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn an_engine_restart_is_not_an_outage_and_leaves_nothing() {
     require_tools();
     let mut engine = RemoteEngine::private(&[BUSYBOX], "");
@@ -232,7 +232,7 @@ fn with_hidden_files(mount: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, root"]
 fn a_mount_of_files_that_the_engine_lacks_is_refused() {
     require("root");
     require("docker");
@@ -299,7 +299,7 @@ fn a_first_process_that_dies_in_the_boot_shows_its_output() {
 /// The engine is real and sees only the cgroup v2 hierarchy. The first process is a stand-in that
 /// creates a cgroup as systemd does, because copying an image with systemd takes half a minute.
 #[test]
-#[ignore = "needs docker, remote-engine"]
+#[ignore = "needs docker, remote-engine, root"]
 fn the_first_process_can_write_its_cgroup_v2() {
     require_tools();
     let mounts = "umount -l /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup";

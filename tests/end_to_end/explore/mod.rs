@@ -51,7 +51,7 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn copies_run_side_by_side_and_an_interruption_removes_them() {
     require("sandbox");
     let project = fixture().env("FIXED", "1");
@@ -72,7 +72,7 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
 }
 
 #[test]
-#[ignore = "needs xmllint"]
+#[ignore = "needs xmllint, sandbox"]
 fn parts_are_merged_into_one_report() {
     require("sandbox");
     let parts = [1, 2].map(|number| {
@@ -98,7 +98,7 @@ fn parts_are_merged_into_one_report() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn check_that_never_reaches_the_cluster_is_refused() {
     require("sandbox");
     fixture()
@@ -146,7 +146,7 @@ fn wrong_input_is_refused_before_anything_starts() {
 }
 
 #[test]
-#[ignore = "needs chromium"]
+#[ignore = "needs chromium, sandbox"]
 fn cell_of_the_report_opens_its_timeline() {
     require("sandbox");
     require("chromium");

@@ -102,7 +102,7 @@ fn faults_cover_ipv6_further_networks_and_added_addresses() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn partition_covers_addresses_that_were_added_to_sandboxes() {
     require("sandbox");
     require("nftables");

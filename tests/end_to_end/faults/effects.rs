@@ -33,7 +33,7 @@ fn listen(member: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
     require("sandbox");
     require("nftables");
@@ -61,7 +61,7 @@ fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
 /// Each change is computed from the record when its turn comes: of two that are undone at the same
 /// moment neither puts back what the other has removed.
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
     require("sandbox");
     require("nftables");
@@ -83,7 +83,7 @@ fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
 
 /// The way of members that no words of the workstation lead into: the same script, on the member.
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_healed() {
     require("sandbox");
     require("nftables");
@@ -125,7 +125,7 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn power_and_links_of_a_sandbox_survive_each_other() {
     require("sandbox");
     require("nftables");

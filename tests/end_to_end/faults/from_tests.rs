@@ -84,7 +84,7 @@ fn last_subject(project: &Project) -> Value {
 }
 
 #[test]
-#[ignore = "needs testinfra"]
+#[ignore = "needs testinfra, sandbox"]
 fn pytest_sets_faults_that_end_with_the_verify() {
     require("sandbox");
     require("testinfra");
@@ -109,7 +109,7 @@ fn pytest_sets_faults_that_end_with_the_verify() {
 }
 
 #[test]
-#[ignore = "needs bats"]
+#[ignore = "needs bats, sandbox"]
 fn bats_sets_faults_that_end_with_the_verify() {
     require("sandbox");
     require("bats");
@@ -215,7 +215,7 @@ fn machines_that_a_verify_has_changed_are_not_reused() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox, user-sandbox"]
 fn a_sandbox_of_an_ordinary_user_can_request_steps() {
     require("sandbox");
     require("user-sandbox");

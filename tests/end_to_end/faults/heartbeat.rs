@@ -15,7 +15,7 @@ fn fixture(name: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs pgrep"]
+#[ignore = "needs pgrep, sandbox"]
 fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
     require("sandbox");
     require("pgrep");
@@ -62,7 +62,7 @@ fn etcd_keeps_its_quorum_when_its_leader_is_cut_off() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn an_upgrade_and_a_downgrade_lose_nothing_and_are_idempotent() {
     require("sandbox");
     let ran = fixture("upgrade")
@@ -98,7 +98,7 @@ fn sandboxes(steps: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
     require("sandbox");
     require("nftables");
@@ -118,7 +118,7 @@ fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn commands_are_asked_at_fixed_moments_too() {
     require("sandbox");
     let beat =

@@ -155,14 +155,14 @@ fn check_single_steps(cluster: &Cluster) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn single_steps_on_sandboxes() {
     require("sandbox");
     check_single_steps(&Cluster::with_driver("sandbox", ""));
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs root, user-sandbox"]
 fn single_steps_on_sandboxes_of_an_ordinary_user() {
     require("root");
     require("user-sandbox");
@@ -196,7 +196,7 @@ fn single_steps_on_compose_services() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_delay_of_a_member_works_on_any_kernel() {
     require("sandbox");
     let steps = format!(
@@ -210,7 +210,7 @@ fn a_delay_of_a_member_works_on_any_kernel() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn held_packets_outlast_other_faults_and_arrive_at_heal() {
     require("sandbox");
     require("nftables");
@@ -229,7 +229,7 @@ fn held_packets_outlast_other_faults_and_arrive_at_heal() {
 }
 
 #[test]
-#[ignore = "needs docker-debian"]
+#[ignore = "needs docker-debian, sandbox"]
 fn the_death_of_a_holder_ends_the_run_with_20() {
     for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
         require(requirement);
@@ -245,7 +245,7 @@ fn the_death_of_a_holder_ends_the_run_with_20() {
 }
 
 #[test]
-#[ignore = "needs docker-debian"]
+#[ignore = "needs docker-debian, sandbox"]
 fn heal_ends_the_holder_of_a_killed_kitchen() {
     for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
         require(requirement);

@@ -114,7 +114,7 @@ fn assert_links_and_ports(driver: &str, adapt: fn(Project) -> Project) {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn sandboxes_have_faults_of_links_and_ports() {
     require("sandbox");
     require("nftables");
@@ -122,7 +122,7 @@ fn sandboxes_have_faults_of_links_and_ports() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, user-sandbox"]
 fn sandboxes_of_an_ordinary_user_have_them() {
     require("user-sandbox");
     require("nftables");
@@ -137,7 +137,7 @@ fn containers_have_them() {
 }
 
 #[test]
-#[ignore = "needs docker-links"]
+#[ignore = "needs docker-links, root"]
 fn containers_without_a_route_have_them() {
     require("docker-links");
     require("root");
@@ -145,7 +145,7 @@ fn containers_without_a_route_have_them() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
     require("sandbox");
     require("nftables");
@@ -169,7 +169,7 @@ fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn delay_of_one_direction_and_port_spares_the_others() {
     require("sandbox");
     let steps = [
@@ -189,7 +189,7 @@ fn delay_of_one_direction_and_port_spares_the_others() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
     require("sandbox");
     let run = |port| {
@@ -207,7 +207,7 @@ fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn chaos_and_single_steps_take_a_link_and_a_port() {
     require("sandbox");
     let chaos = "chaos: {faults: [{fault: reset a | b, port: 7000}], every: 200ms, for: 300ms}";
@@ -249,7 +249,7 @@ fn other_drivers_and_unknown_sides_are_refused_before_the_run() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn flushed_rules_are_restored_and_reported() {
     require("sandbox");
     require("nftables");
@@ -266,7 +266,7 @@ fn flushed_rules_are_restored_and_reported() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn faults_that_change_no_packet_fail_a_gate() {
     require("sandbox");
     for (fault, warning) in [
@@ -282,7 +282,7 @@ fn faults_that_change_no_packet_fail_a_gate() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn delay_that_begins_during_a_converge_is_healed() {
     require("sandbox");
     let converge = "{step: converge b, provisioner: {name: shell, command: 'touch /began; until [ -e /end ]; do sleep 0.1; done'}}";

@@ -38,7 +38,7 @@ fn exec(suite: &str, command: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn connection_stays_half_open_until_the_peer_sends() {
     let client = "setsid bash -c 'exec 3<>/dev/tcp/db/7000 && touch /tmp/open
         { until test -e /tmp/send; do sleep 0.1; done; echo >&3; } &
@@ -61,7 +61,7 @@ fn connection_stays_half_open_until_the_peer_sends() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn names_and_snapshots_follow_a_new_address() {
     let lacks_old = "! grep -rwFf /tmp/old /etc/hosts $KITCHEN_PEERS_FILE";
     for project in projects(&[
@@ -91,7 +91,7 @@ fn names_and_snapshots_follow_a_new_address() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn recreate_keeps_only_the_volumes() {
     let check = exec(
         "db",
@@ -117,7 +117,7 @@ fn recreate_keeps_only_the_volumes() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn next_command_finishes_an_interrupted_recreate() {
     let converge = "{step: converge db, command: 'if rm /data/hang; then echo hang$((1+1)); sleep 600; fi; touch /srv/done'}";
     for project in projects(&[converge, &exec("db", "touch /data/hang"), "recreate db"]) {
@@ -137,7 +137,7 @@ fn next_command_finishes_an_interrupted_recreate() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn silent_kill_is_undone_after_a_crash() {
     for project in projects(&[
         REQUEST,
@@ -158,7 +158,7 @@ fn silent_kill_is_undone_after_a_crash() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
     for project in projects(&[
         REQUEST,
@@ -179,7 +179,7 @@ fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn member_comes_back_under_a_delay_after_a_crash() {
     let hang = exec("app", "echo all' 'set; exec sleep 600");
     for project in projects(&["{step: delay app, by: 10ms}", "kill db", &hang]) {
@@ -193,7 +193,7 @@ fn member_comes_back_under_a_delay_after_a_crash() {
 
 /// After a change, the answers of the other members would not reach the workstation for seconds.
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn bridge_keeps_its_ethernet_address_when_members_restart() {
     let read = "own={{peers.db.address}}; bridge=${own%.*}.1
         bash -c \": </dev/tcp/$bridge/1\" || grep \"^$bridge \" /proc/net/arp";
@@ -207,7 +207,7 @@ fn bridge_keeps_its_ethernet_address_when_members_restart() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn graceful_names_the_process_that_ignores_sigterm() {
     let stubborn = exec(
         "app",

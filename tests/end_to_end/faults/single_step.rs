@@ -64,7 +64,7 @@ pub fn in_force(project: &Project) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn a_partition_stays_until_it_is_healed() {
     require("sandbox");
     require("nftables");

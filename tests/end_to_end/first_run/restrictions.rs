@@ -56,7 +56,7 @@ fn init_without_a_working_driver_prints_both_remedies() {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, sandbox"]
 fn init_falls_back_to_docker() {
     require("sandbox");
     require("docker");
@@ -69,7 +69,7 @@ fn init_falls_back_to_docker() {
 }
 
 #[test]
-#[ignore = "needs strace"]
+#[ignore = "needs strace, root, user-sandbox"]
 fn ubuntu_is_recognised_at_any_refused_call() {
     require("root");
     require("user-sandbox");

@@ -51,7 +51,7 @@ touch system/srv/data/tool; chown -R 33:44 system/srv/data; chmod 2755 system/sr
 ";
 
 #[test]
-#[ignore = "needs nginx, curl, uidmap"]
+#[ignore = "needs nginx, curl, uidmap, root, user-sandbox"]
 fn stock_nginx_runs_as_its_own_user() {
     require("nginx");
     require("curl");
@@ -64,7 +64,7 @@ fn stock_nginx_runs_as_its_own_user() {
 }
 
 #[test]
-#[ignore = "needs uidmap"]
+#[ignore = "needs uidmap, root, user-sandbox"]
 fn files_of_other_users_are_listed_saved_downloaded_and_removed() {
     let project = project(IDS, "sandbox");
     project.write(
@@ -106,7 +106,7 @@ multisuites:
 }
 
 #[test]
-#[ignore = "needs uidmap"]
+#[ignore = "needs uidmap, root, user-sandbox"]
 fn archive_keeps_its_owners_only_inside() {
     let project = project(IDS, "{name: sandbox, rootfs: system.tar}");
     as_root(
@@ -121,7 +121,7 @@ fn archive_keeps_its_owners_only_inside() {
 }
 
 #[test]
-#[ignore = "needs uidmap"]
+#[ignore = "needs uidmap, root, user-sandbox"]
 fn limits_without_subordinate_ids_are_explained() {
     let project = project(NO_IDS, "sandbox");
     project.kitchen("doctor").succeeds().prints(ADVICE);
@@ -138,7 +138,7 @@ fn limits_without_subordinate_ids_are_explained() {
 }
 
 #[test]
-#[ignore = "needs uidmap"]
+#[ignore = "needs uidmap, root, user-sandbox"]
 fn failing_newuidmap_leaves_a_sandbox_with_root_only() {
     let project = project(IDS, "sandbox");
     let path = format!("{}/bin:/usr/bin:/bin", project.path().display());
@@ -151,7 +151,7 @@ fn failing_newuidmap_leaves_a_sandbox_with_root_only() {
 }
 
 #[test]
-#[ignore = "needs uidmap"]
+#[ignore = "needs uidmap, root, user-sandbox"]
 fn rootfs_of_root_is_explained() {
     let project = project(IDS, "{name: sandbox, rootfs: system}");
     as_root(&project, SMALL_SYSTEM);

@@ -29,7 +29,7 @@ fn play(hosts: &str, tasks: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn files_large_output_and_delegation_pass_through_the_transport() {
     let project = cluster("  - create db*\n  - converge db1\n  - verify db2\n");
     let bytes: Vec<u8> = (0..=255).cycle().take(200_000).collect();
@@ -56,7 +56,7 @@ fn files_large_output_and_delegation_pass_through_the_transport() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn results_and_idempotence_are_per_member() {
     let project = cluster("  - {step: converge db*, idempotent: true}\n");
     let tasks = "  - block: [fail: {}]
@@ -74,7 +74,7 @@ fn results_and_idempotence_are_per_member() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn a_retry_runs_the_playbook_for_all_members() {
     let project = cluster("  - {step: converge db*, retries: 1}\n");
     let tasks = "  - raw: test -e /srv/tried || { touch /srv/tried; false; }
@@ -88,7 +88,7 @@ fn a_retry_runs_the_playbook_for_all_members() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn a_member_that_another_one_stopped_has_not_failed_as_expected() {
     let project = cluster("  - create db*\n  - {step: verify db*, expect_failure: true}\n");
     let tasks = "  - {name: is first, assert: {that: inventory_hostname == 'db1'}, any_errors_fatal: true}\n";
@@ -99,7 +99,7 @@ fn a_member_that_another_one_stopped_has_not_failed_as_expected() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn playbooks_that_prove_nothing_fail() {
     for (step, playbook, code, message) in [
         (
@@ -131,7 +131,7 @@ fn playbooks_that_prove_nothing_fail() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn only_a_task_that_can_fail_tests_its_members() {
     let playbooks = [
         ("db", "{set_fact: {a: 1}}", 2),
@@ -170,7 +170,7 @@ fn only_a_task_that_can_fail_tests_its_members() {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, root, sandbox"]
 fn a_time_limit_ends_the_playbook() {
     let project = cluster("  - {step: converge db*, timeout: 3s}\n");
     let project = project.file("converge.yml", &play("db", "  - raw: sleep 3000\n"));

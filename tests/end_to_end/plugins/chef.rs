@@ -13,7 +13,7 @@ fn project() -> Project {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn a_member_finds_its_peer_by_search_and_a_second_converge_updates_nothing() {
     let project = project();
     project
@@ -28,7 +28,7 @@ fn a_member_finds_its_peer_by_search_and_a_second_converge_updates_nothing() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, user-sandbox"]
 fn the_same_passes_for_an_ordinary_user() {
     require("user-sandbox");
     require("python3");
@@ -40,7 +40,7 @@ fn the_same_passes_for_an_ordinary_user() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn a_member_is_found_before_it_has_converged_and_no_more_once_it_is_destroyed() {
     let project = project();
     let text = project.read("kitchen.yml");
@@ -60,7 +60,7 @@ fn a_member_is_found_before_it_has_converged_and_no_more_once_it_is_destroyed() 
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn a_converge_that_changes_something_again_is_no_idempotent_one() {
     let project = project();
     // Two resources that undo each other.

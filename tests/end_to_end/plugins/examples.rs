@@ -32,7 +32,7 @@ fn the_verifier_in_python_holds_to_the_contract() {
 }
 
 #[test]
-#[ignore = "needs make"]
+#[ignore = "needs make, sandbox"]
 fn the_provisioner_in_shell_holds_to_the_contract() {
     require("sandbox");
     require("make");

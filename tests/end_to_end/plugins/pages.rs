@@ -47,7 +47,7 @@ examples! {
     dummy_1: [] => 11, "up for a day";
     exec_1: [] => 0, "the workstation is clean";
     external_1: [] => 0, "installs from the stable channel";
-    #[ignore = "needs make"]
+    #[ignore = "needs make, sandbox"]
     make_1: ["sandbox", "make"] => 0, "installs into /usr/local";
     proxy_1: [] => 0, "the host is reset";
     proxy_2: [] => 0, "tester@lab1.example.com";

@@ -49,7 +49,7 @@ fn a_step_that_ran_no_test_has_failed_and_says_where_it_looked() {
 }
 
 #[test]
-#[ignore = "needs bats"]
+#[ignore = "needs bats, sandbox"]
 fn a_label_does_not_lead_a_step_away_from_its_tests() {
     require("sandbox");
     require("bats");
@@ -85,7 +85,7 @@ fn a_label_does_not_lead_a_step_away_from_its_tests() {
 }
 
 #[test]
-#[ignore = "needs bats"]
+#[ignore = "needs bats, sandbox"]
 fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
     require("sandbox");
     require("bats");
@@ -175,7 +175,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
 }
 
 #[test]
-#[ignore = "needs bats, pgrep, docker-tests"]
+#[ignore = "needs bats, pgrep, docker-tests, sandbox"]
 fn a_test_that_hangs_is_ended_on_the_machine_by_the_verifiers_limit() {
     let docker = "driver: {name: docker, image: \"banquet/debian-tests:1\", pull: never}\n";
     for (need, driver) in [("docker-tests", docker), ("sandbox", "driver: sandbox\n")] {

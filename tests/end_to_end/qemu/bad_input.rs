@@ -133,7 +133,7 @@ fn a_switch_or_qemu_that_is_killed_from_outside_is_no_verdict() {
 }
 
 #[test]
-#[ignore = "needs qemu"]
+#[ignore = "needs qemu, root"]
 fn a_full_disk_of_the_workstation_is_no_verdict() {
     require("qemu");
     require("root");

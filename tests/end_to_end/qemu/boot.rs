@@ -55,7 +55,7 @@ fn a_second_machine_continues_from_the_cache_with_its_own_identity() {
 }
 
 #[test]
-#[ignore = "needs qemu"]
+#[ignore = "needs qemu, terminal"]
 fn a_machine_is_listed_packaged_and_found_without_its_state() {
     require("qemu");
     require("terminal");

@@ -113,7 +113,7 @@ pub fn assert_nothing_is_left(project: &Project) {
 }
 
 #[test]
-#[ignore = "needs qemu"]
+#[ignore = "needs qemu, ordinary-user"]
 fn the_fixture_passes_the_gate_as_an_ordinary_user() {
     require("qemu");
     require("ordinary-user");

@@ -28,7 +28,7 @@ fn configure(project: &Project, driver: &str, rest: &str) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_machine_goes_as_it_came_when_its_driver_is_another_one() {
     require("sandbox");
     for (command, rest) in [
@@ -95,7 +95,7 @@ fn other_commands_leave_a_machine_of_another_driver_alone() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn an_instance_that_was_renamed_is_named_and_removed() {
     require("sandbox");
     for remove in ["destroy", "destroy all", "destroy a-host", "gc --yes"] {
@@ -145,7 +145,7 @@ fn a_member_that_was_renamed_goes_with_its_cluster() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_cluster_that_was_renamed_or_removed_is_removed_with_what_its_members_shared() {
     require("sandbox");
     let pair = format!("{REST}{PAIR}");

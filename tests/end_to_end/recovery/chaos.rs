@@ -37,7 +37,7 @@ fn play(kitchen: &Path, driver: Driver, counts: &[(Kind, u32)]) {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 fn sandboxes_survive_kills_signals_full_disks_and_changes() {
     require("sandbox");
     require("nftables");
@@ -78,21 +78,21 @@ fn survives_faults(kitchen: &Path, driver: Driver, rounds: u32) {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, root, sandbox"]
 fn sandboxes_work_again_after_kills_under_faults() {
     require("sandbox");
     survives_faults(KITCHEN.as_ref(), Driver::Sandbox, 7);
 }
 
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn containers_work_again_after_kills_under_faults() {
     require("docker");
     survives_faults(KITCHEN.as_ref(), Driver::Docker, 4);
 }
 
 #[test]
-#[ignore = "needs compose, nftables"]
+#[ignore = "needs compose, nftables, root"]
 fn services_work_again_after_kills_under_faults() {
     require("compose");
     survives_faults(KITCHEN.as_ref(), Driver::Compose, 2);
@@ -100,7 +100,7 @@ fn services_work_again_after_kills_under_faults() {
 
 /// Without a route and CAP_SYS_ADMIN, the kitchen does everything through helper containers.
 #[test]
-#[ignore = "needs docker, nftables"]
+#[ignore = "needs docker, nftables, root"]
 fn helpers_work_again_after_kills_under_faults() {
     require("docker");
     let directory = tempfile::tempdir().unwrap();

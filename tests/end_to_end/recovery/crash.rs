@@ -29,7 +29,7 @@ fn killed(driver: &str, moment: &str, lose_state: bool) -> Project {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn nothing_is_left_of_a_sandbox() {
     require("sandbox");
     for moment in [

@@ -61,7 +61,7 @@ fn machines(project: &Path) -> usize {
 }
 
 #[test]
-#[ignore = "needs xmllint"]
+#[ignore = "needs xmllint, root, sandbox"]
 fn a_run_whose_disk_fills_says_so_and_its_machines_are_found() {
     require("root");
     require("sandbox");
@@ -113,7 +113,7 @@ fn assert_unfinished(project: &Project) {
 
 /// A driver that forgets in the state file what it has removed.
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, root"]
 fn containers_are_destroyed_without_any_room() {
     require("root");
     require("docker");
@@ -132,7 +132,7 @@ fn containers_are_destroyed_without_any_room() {
 }
 
 #[test]
-#[ignore = "needs xmllint"]
+#[ignore = "needs xmllint, root"]
 fn a_record_that_finds_no_room_changes_no_verdict() {
     require("root");
     require("xmllint");
@@ -158,7 +158,7 @@ fn a_record_that_finds_no_room_changes_no_verdict() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs root"]
 fn a_report_that_finds_no_room_fails_the_command() {
     require("root");
     let project = Project::new().file("kitchen.yml", &talkative("exec"));
@@ -193,7 +193,7 @@ fn standard_output_that_finds_no_room_fails_the_command() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs root"]
 fn blocks_that_find_no_room_are_shown_as_they_come() {
     require("root");
     // More than a mebibyte is held back in a temporary file.

@@ -10,7 +10,7 @@ fn read_results(project: &Project) -> Value {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn stored_exploration_is_resumed_with_its_finding() {
     require("sandbox");
     for project in stored_projects("explore") {
@@ -29,7 +29,7 @@ fn stored_exploration_is_resumed_with_its_finding() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn stored_reproducer_fails_until_its_bug_is_fixed() {
     require("sandbox");
     for project in stored_projects("explore") {

@@ -276,7 +276,7 @@ fn released_plugins_run_a_cluster() {
 }
 
 #[test]
-#[ignore = "needs python3, make"]
+#[ignore = "needs python3, make, sandbox"]
 fn released_plugins_pass_the_conformance_suite() {
     require("python3");
     require("make");

@@ -154,7 +154,7 @@ fn site_with_the_server_of_e52765d_can_be_watched() {
 }
 
 #[test]
-#[ignore = "needs released-kitchen"]
+#[ignore = "needs released-kitchen, sandbox"]
 fn faults_on_one_port_stay_until_this_build_heals_them() {
     require("sandbox");
     let mut programs = released_programs();

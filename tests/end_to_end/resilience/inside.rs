@@ -7,7 +7,7 @@ use crate::support::require;
 const SERVICE: &str = "process: 'tail -f', start: 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid', ready: {command: 'grep -q tail /proc/$(cat /pid)/comm'}";
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, sandbox"]
 fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
     let steps = "
         reboot a
@@ -108,7 +108,7 @@ fn what_cannot_be_set_is_refused_before_anything_runs() {
 }
 
 #[test]
-#[ignore = "needs xmllint"]
+#[ignore = "needs xmllint, sandbox"]
 fn files_come_home_even_from_a_member_that_was_off() {
     require("sandbox");
     let steps = "

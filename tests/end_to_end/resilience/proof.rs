@@ -167,7 +167,7 @@ fn fill_must_take_space_and_keep_it() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn ignored_signal_and_continued_process_are_weak_passes() {
     require("sandbox");
     let steps = [
@@ -220,7 +220,7 @@ fn dns_is_met_only_by_a_blocked_query() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn workload_says_that_a_kill_kept_unsynced_writes() {
     require("sandbox");
     let client =

@@ -77,9 +77,8 @@ fn nobody_else_reads_the_kitchens_files_whatever_the_umask() {
     assert!(String::from_utf8_lossy(&ran.stdout).contains("0000"));
 }
 
-#[ignore_without("ordinary-user", "root")]
-#[test]
-fn what_an_earlier_version_left_open_is_closed() {
+/// A project that was converged again after all of `.kitchen` had been opened to everybody.
+fn converge_with_open_files() -> Project {
     let project = Project::new()
         .file("kitchen.yml", CONFIG)
         .as_ordinary_user();
@@ -98,13 +97,27 @@ fn what_an_earlier_version_left_open_is_closed() {
         }
     }
     assert!(generous(&project, "converge").status.success());
+    project
+}
+
+#[ignore_without("ordinary-user")]
+#[test]
+fn what_an_earlier_version_left_open_is_closed() {
+    let project = converge_with_open_files();
+    let kitchen = project.path().join(".kitchen");
     let mode = |path: &Path| std::fs::metadata(path).expect("metadata").mode() & 0o777;
     assert_eq!(mode(&kitchen), 0o700);
     for file in ["web-here.yml", "locks/web-here.lock", "logs/web-here.log"] {
         assert_eq!(mode(&kitchen.join(file)), 0o600, "{file}");
     }
-    // Another user cannot reach the lock, so cannot hold it.
-    let lock = kitchen.join("locks/web-here.lock");
+    assert!(generous(&project, "destroy").status.success());
+}
+
+#[ignore_without("ordinary-user", "root")]
+#[test]
+fn another_user_cannot_hold_a_lock_that_was_left_open() {
+    let project = converge_with_open_files();
+    let lock = project.path().join(".kitchen/locks/web-here.lock");
     let other = std::process::Command::new("setpriv")
         .args([
             "--reuid",

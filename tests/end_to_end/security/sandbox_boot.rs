@@ -65,7 +65,7 @@ fn boots_nowhere_else(place: &str, target: &dyn Fn(&str) -> String, ordinary: bo
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn a_root_directory_cannot_lead_the_boot_out_of_it() {
     require("sandbox");
     for place in PLACES {
@@ -81,7 +81,7 @@ fn a_root_directory_cannot_lead_the_boot_out_of_it() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox, user-sandbox"]
 fn a_root_directory_cannot_lead_the_boot_of_an_ordinary_user_out_of_it() {
     require("sandbox");
     require("user-sandbox");
@@ -120,7 +120,7 @@ fn plants_a_link(plant: &str, ordinary: bool) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox, user-sandbox"]
 fn a_member_cannot_lead_its_next_boot_out_of_its_root() {
     require("sandbox");
     require("user-sandbox");

@@ -158,7 +158,7 @@ fn the_workstation_cannot_be_changed_from_a_sandbox() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox, user-sandbox"]
 fn what_tests_need_goes_on() {
     require("nftables");
     on_each(|project, ordinary| {
@@ -189,7 +189,7 @@ impl Drop for Service {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs root, sandbox, user-sandbox"]
 fn sockets_of_the_workstation_in_shared_directories_lead_nowhere() {
     require("root");
     on_each(|project, _| {

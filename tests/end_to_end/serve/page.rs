@@ -46,7 +46,7 @@ fn resize(page: &mut Chromium, width: u32) {
 }
 
 #[test]
-#[ignore = "needs chromium"]
+#[ignore = "needs chromium, sandbox"]
 fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
     require("chromium");
     require("sandbox");
@@ -123,7 +123,7 @@ fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
 }
 
 #[test]
-#[ignore = "needs chromium"]
+#[ignore = "needs chromium, sandbox"]
 fn page_explains_a_failure_on_a_phone() {
     require("chromium");
     require("sandbox");

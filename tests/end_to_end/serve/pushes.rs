@@ -160,7 +160,7 @@ fn token_reaches_submodules_of_its_host_and_no_other_host() {
 }
 
 #[test]
-#[ignore = "needs git"]
+#[ignore = "needs git, ordinary-user"]
 fn read_only_checkout_is_removed_and_its_files_stay() {
     require("git");
     require("ordinary-user");

@@ -64,7 +64,7 @@ fn copies_are_listed_and_selected_by_their_names() {
 }
 
 #[test]
-#[ignore = "needs bats"]
+#[ignore = "needs bats, sandbox"]
 fn an_inherited_verify_runs_the_tests_of_its_own_multisuite() {
     require("sandbox");
     require("bats");

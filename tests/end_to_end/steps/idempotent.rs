@@ -36,7 +36,7 @@ fn files_of_a_sandbox_are_compared() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox, user-sandbox"]
 fn files_of_the_sandbox_of_an_ordinary_user_are_compared() {
     require("sandbox");
     require("user-sandbox");

@@ -13,7 +13,7 @@ fn project(config: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, sandbox"]
 fn members_are_reached_from_members_and_from_the_workstation() {
     require("sandbox");
     require("python3");

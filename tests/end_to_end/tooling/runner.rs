@@ -14,7 +14,7 @@ pub fn mark(name: &str) {
 #[test] fn boot_settings() { mark("boot_settings") }
 #[cfg(test)]
 mod engine {
-    #[test] #[ignore = "needs qemu, podman"] fn real() { super::mark("real") }
+    #[test] #[ignore = "slow, needs qemu, podman"] fn real() { super::mark("real") }
     #[banquet_test_macros::ignore_without("bash")] #[test] fn scripted() { super::mark("scripted") }
 }
 "#;
@@ -133,7 +133,7 @@ fn nextest_profiles_must_cover_the_ignored_tests() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash"]
 fn missing_basic_requirement_ignores_its_tests_until_it_is_met() {
     require("bash");
     let package = new_package();

@@ -54,7 +54,7 @@ fn expected_failure_of_rolling_must_reach_every_member() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn expected_failure_must_have_the_stated_reason() {
     let project = case!("expected-failure-with-a-reason", "sandbox");
     assert_weak_pass(&project, "ignored-expect", 3);
@@ -76,14 +76,14 @@ fn expected_failure_must_have_the_stated_reason() {
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, sandbox"]
 fn wait_that_passes_after_the_fault_is_weak() {
     let project = case!("fault-ends-before-the-check", "sandbox", "python3", "curl");
     assert_weak_pass(&project, "passed-after-fault", 10);
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, sandbox"]
 fn fault_in_during_ends_with_its_block() {
     let project = case!("fault-outlives-its-block", "sandbox", "python3", "curl");
     let ran = project.kitchen(TEST).exits(10);
@@ -99,7 +99,7 @@ fn gate_stops_commands_at_their_first_error() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn late_answers_are_an_outage() {
     let project = case!("freeze-is-an-outage", "sandbox", "python3");
     let ran = project.kitchen(TEST).exits(10);
@@ -121,14 +121,14 @@ fn plan_does_not_promise_that_heal_resumes_a_member() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn timeout_ends_a_heartbeat_normally() {
     let project = case!("heartbeat-ends-at-its-timeout", "sandbox", "python3");
     project.kitchen(GATE).succeeds().prints(" 0 lost");
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn heartbeat_from_the_workstation_misses_network_faults() {
     let project = case!("heartbeat-outside-the-fault", "sandbox", "python3");
     assert_weak_pass(&project, "fault-out-of-reach", 10);
@@ -155,7 +155,7 @@ fn last_output_is_that_of_the_failed_step() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
     let project = case!("last-request-in-an-endless-outage", "sandbox", "python3");
     project
@@ -165,7 +165,7 @@ fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn log_line_from_before_the_reboot_is_weak() {
     let project = case!("log-line-from-before-the-reboot", "sandbox");
     let text = project.read("kitchen.yml").replace("1s}", "4s}");
@@ -192,14 +192,14 @@ fn service_that_does_not_recover_is_a_failed_test() {
 }
 
 #[test]
-#[ignore = "needs python3"]
+#[ignore = "needs python3, sandbox"]
 fn port_on_loopback_only_is_weak() {
     let project = case!("port-open-on-loopback-only", "sandbox", "python3");
     assert_weak_pass(&project, "loopback-only", 10);
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs docker, sandbox"]
 fn reuse_does_not_follow_links_out_of_rootfs() {
     let project = case!("reuse-follows-links-out-of-rootfs", "sandbox", "docker");
     let unpack = "mkdir root outside; id=$(docker create banquet/busybox:1 true); \
@@ -216,7 +216,7 @@ fn reuse_does_not_follow_links_out_of_rootfs() {
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, sandbox"]
 fn reuse_confirms_a_failed_step_on_new_machines() {
     let project = case!(
         "reuse-hides-a-missing-restart",
@@ -261,7 +261,7 @@ fn tests_that_never_run_are_weak() {
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, sandbox"]
 fn verify_runs_the_waits_and_leaves_out_checks_of_faults() {
     let project = case!("verify-without-the-fault", "sandbox", "python3", "curl");
     project.kitchen("converge").succeeds();
@@ -269,7 +269,7 @@ fn verify_runs_the_waits_and_leaves_out_checks_of_faults() {
 }
 
 #[test]
-#[ignore = "needs python3, curl"]
+#[ignore = "needs python3, curl, root, sandbox"]
 fn wait_reaches_a_peer_through_the_cluster_network() {
     let project = case!("wait-url-of-a-peer", "sandbox", "root", "python3", "curl");
     // An empty network namespace has no default route by which a request could leave.

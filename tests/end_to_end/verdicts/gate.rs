@@ -80,7 +80,7 @@ multisuites:
 ";
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn mutate_reports_the_changes_that_no_check_notices() {
     require("sandbox");
     let project = Project::new().file("kitchen.yml", CARELESS);
@@ -116,7 +116,7 @@ fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn mutate_reports_a_check_that_never_failed_and_fails_only_a_gate() {
     require("sandbox");
     let steps = "  - {step: exec web, command: cat /installed}

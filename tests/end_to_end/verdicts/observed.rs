@@ -52,14 +52,14 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, sandbox"]
 fn task_that_only_prints_is_no_test() {
     let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
     assert_weak_pass(&project, "member-not-tested", 10);
 }
 
 #[test]
-#[ignore = "needs ansible"]
+#[ignore = "needs ansible, sandbox"]
 fn each_verified_member_needs_a_test() {
     let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
     project.kitchen(GATE).exits(10);
@@ -67,7 +67,7 @@ fn each_verified_member_needs_a_test() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn dead_canary_is_noticed() {
     let project = case!("canary-is-dead-at-the-end", "sandbox");
     assert_shows(
@@ -77,7 +77,7 @@ fn dead_canary_is_noticed() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn chaos_must_try_each_fault() {
     let project = case!("chaos-leaves-out-a-listed-fault", "sandbox");
     let ran = project.kitchen(GATE);
@@ -137,7 +137,7 @@ fn crash_of_a_container_fails_the_test() {
 }
 
 #[test]
-#[ignore = "needs curl, python3"]
+#[ignore = "needs curl, python3, sandbox"]
 fn failure_names_the_dead_member() {
     let project = case!(
         "failure-does-not-name-the-dead-member",
@@ -153,21 +153,21 @@ fn failure_names_the_dead_member() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn prolonged_fault_is_not_blamed_on_the_service() {
     let project = case!("fault-lasts-longer-than-its-for", "sandbox");
     assert_stall_is_not_blamed(&project, false);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn frozen_machine_is_not_blamed_on_the_service() {
     let project = case!("stalled-machine-loses-requests", "sandbox");
     assert_stall_is_not_blamed(&project.file("data/slow", ""), true);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs bash, sandbox"]
 fn failure_by_pipefail_says_so() {
     let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
     project.kitchen(TEST).succeeds();
@@ -175,14 +175,14 @@ fn failure_by_pipefail_says_so() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn every_second_answer_is_no_recovery() {
     let project = case!("half-of-the-requests-lost", "sandbox");
     assert_weak_pass(&project, "unsteady-service", 10);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn hanging_service_gave_no_answer() {
     let project = case!("hanging-service-had-no-time-to-look", "sandbox");
     assert_shows(
@@ -192,7 +192,7 @@ fn hanging_service_gave_no_answer() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn mutation_reaches_the_check_behind_a_wait() {
     let project = case!("mutate-stops-at-the-first-wait", "sandbox");
     assert_shows(
@@ -202,14 +202,14 @@ fn mutation_reaches_the_check_behind_a_wait() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn ignored_negation_is_weak() {
     let project = case!("negated-line-is-ignored", "sandbox");
     assert_weak_pass(&project, "ignored-negation", 3);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn writes_must_come_back() {
     let project = case!("no-write-after-the-upgrade", "sandbox");
     project.kitchen(GATE).succeeds();
@@ -221,14 +221,14 @@ fn writes_must_come_back() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn three_requests_are_too_few() {
     let project = case!("outage-between-two-default-requests", "sandbox");
     assert_shows(&project.kitchen(GATE).exits(10), "warning[");
 }
 
 #[test]
-#[ignore = "needs nftables, python3"]
+#[ignore = "needs nftables, python3, sandbox"]
 fn local_verifier_does_not_meet_a_partition() {
     let project = case!(
         "plugin-verifier-on-the-workstation",
@@ -247,21 +247,21 @@ fn heartbeat_follows_a_container() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn bare_connection_does_not_meet_a_pause() {
     let project = case!("tcp-heartbeat-beside-a-pause", "sandbox");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn url_in_a_pattern_is_no_host() {
     let project = case!("url-in-a-pattern-fails-the-gate", "sandbox");
     project.kitchen(GATE).succeeds();
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn word_in_a_command_is_no_evidence() {
     let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
     assert_weak_pass(&project, "fault-not-met", 10);

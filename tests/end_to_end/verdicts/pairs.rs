@@ -35,7 +35,7 @@ macro_rules! pairs {
     ($group:ident: $($name:ident)+) => {
         mod $group {
             $(#[test]
-            #[ignore = "needs compose, curl, nftables, python3"]
+            #[ignore = "needs compose, curl, nftables, python3, sandbox"]
             fn $name() {
                 super::assert_both_verdicts(stringify!($group), stringify!($name));
             })+

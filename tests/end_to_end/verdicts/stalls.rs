@@ -81,7 +81,7 @@ fn run_with_stall(seed: u64, usual_length: Duration) -> Ran {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 fn healthy_cluster_is_never_blamed_for_a_stall() {
     require("sandbox");
     let length = healthy_project().kitchen(COMMAND).succeeds().took;

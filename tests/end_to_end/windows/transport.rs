@@ -56,7 +56,7 @@ fn over_ssh(machine: &StandIn, shell: &str) -> Value {
 }
 
 #[tokio::test]
-#[ignore = "needs winrm"]
+#[ignore = "needs winrm, root"]
 async fn ssh_conforms() {
     require("root");
     let machine = StandIn::start("");
@@ -64,7 +64,7 @@ async fn ssh_conforms() {
 }
 
 #[test]
-#[ignore = "needs winrm"]
+#[ignore = "needs winrm, root"]
 fn powershell_as_the_login_shell_keeps_the_exit_code() {
     require("root");
     let machine = StandIn::start("");

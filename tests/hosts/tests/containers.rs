@@ -23,7 +23,7 @@ fn pair(engine: &str, steps: &str) -> Project {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs hosts"]
 fn a_docker_cluster_is_converged_partitioned_and_verified() {
     let engine = engine();
     let ask = "timeout 2 wget -qO- http://web:8080/pages/hello";
@@ -39,7 +39,7 @@ fn a_docker_cluster_is_converged_partitioned_and_verified() {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs hosts"]
 fn downloaded_files_keep_their_contents_whatever_their_names() {
     let engine = engine();
     let steps = "{step: exec app, command: 'mkdir /out; cd /out; for name in Log log 12:00 nul log\\\\x; do printf \"%s\\n\" $name >$name; done'}\n\
@@ -56,7 +56,7 @@ fn downloaded_files_keep_their_contents_whatever_their_names() {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs hosts"]
 fn destroy_after_a_kill_removes_the_containers() {
     let engine = engine();
     let watcher = Watcher::new();
@@ -96,7 +96,7 @@ fn has_container(engine: &str, id: &str) -> bool {
 }
 
 #[test]
-#[ignore = "needs docker"]
+#[ignore = "needs hosts"]
 fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
     let engine = engine();
     let config = "driver: {name: docker, image: 'banquet/debian-ssh:1', pull: never, run_command: ''}\n\
@@ -124,7 +124,7 @@ fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
 
 #[test]
 #[cfg(windows)]
-#[ignore = "needs docker"]
+#[ignore = "needs hosts"]
 fn the_engine_is_reached_through_a_named_pipe() {
     let engine = engine();
     let pipe = format!(r"\\.\pipe\banquet-test-{}", std::process::id());

@@ -21,7 +21,7 @@ fn create_network(prelude: &'static str) -> impl Network {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, root"]
 fn nft_loses_and_filters_packets() {
     require("root");
     require("nftables");
@@ -33,7 +33,7 @@ fn nft_loses_and_filters_packets() {
 }
 
 #[test]
-#[ignore = "needs iptables"]
+#[ignore = "needs iptables, root"]
 fn iptables_loses_packets_if_nft_fails() {
     require("root");
     require("iptables");
@@ -44,7 +44,7 @@ fn iptables_loses_packets_if_nft_fails() {
 }
 
 #[test]
-#[ignore = "needs nftables, netem"]
+#[ignore = "needs nftables, netem, root"]
 fn netem_disturbs_packets() {
     require("root");
     require("nftables");

@@ -79,7 +79,7 @@ async fn low_effort_finds_listeners_without_a_helper() {
 const CONFINED: &str = "BANQUET_TEST_CONFINED";
 
 #[test]
-#[ignore = "needs docker-debian"]
+#[ignore = "needs docker-debian, sandbox"]
 fn measuring_needs_neither_root_nor_a_route() {
     require("docker-debian");
     require("sandbox");

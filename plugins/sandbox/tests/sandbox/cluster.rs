@@ -153,7 +153,7 @@ async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
 }
 
 #[tokio::test]
-#[ignore = "needs route"]
+#[ignore = "needs route, sandbox"]
 async fn a_way_out_for_those_who_want_one() {
     let project = project().await;
     // The workstation's own address in its network: reached by those alone whose settings name it.
@@ -271,7 +271,7 @@ impl Drop for Beyond {
 }
 
 #[tokio::test]
-#[ignore = "needs ip"]
+#[ignore = "needs ip, root, sandbox"]
 async fn the_world_is_reached_but_not_the_workstation_at_the_same_cable() {
     let ip = std::process::Command::new("ip").arg("-V").output();
     banquet_test_kit::require_with("ip", ip);

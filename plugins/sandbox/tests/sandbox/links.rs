@@ -59,14 +59,14 @@ async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 async fn links_are_cut_from_the_workstation_and_healed() {
     let project = project().await;
     cut_and_heal(&project, &project.driver).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 async fn links_are_cut_over_the_transport_and_healed() {
     let project = project().await;
     let driver = Elsewhere(SandboxDriver::new(helper()));

@@ -89,7 +89,7 @@ async fn a_killed_member_loses_its_link_without_another_reading() {
 }
 
 #[tokio::test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, sandbox"]
 async fn counters_coexist_with_faults_and_the_users_firewall() {
     require("nftables");
     let project = project().await;

@@ -6,7 +6,7 @@ use std::time::Instant;
 use crate::support::{Machine, create_all, destroy_all, project};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow"]
+#[ignore = "slow, needs sandbox"]
 async fn clusters_of_3_and_of_50() {
     let project = project().await;
     for count in [3, 50] {

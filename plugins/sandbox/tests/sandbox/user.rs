@@ -6,7 +6,7 @@ use crate::support;
 
 /// All of the above once more, without any privilege.
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, root, user-sandbox"]
 fn an_ordinary_user_has_all_of_it() {
     use std::os::unix::process::CommandExt;
     banquet_test_kit::require("root");

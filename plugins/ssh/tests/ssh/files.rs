@@ -78,7 +78,7 @@ async fn what_is_gone_over_there_is_sent_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
+#[ignore = "needs sshd, root"]
 async fn a_command_runs_as_another_user() {
     let sshd = Sshd::start();
     let root = match user().as_str() {

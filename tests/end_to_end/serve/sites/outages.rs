@@ -10,7 +10,7 @@ use super::{Central, Mode, Wire, await_site, messages};
 use crate::serve::{shop, with_fault};
 
 #[test]
-#[ignore = "needs curl, jq, openssl"]
+#[ignore = "needs curl, jq, openssl, sandbox"]
 fn fixture_passes_its_gate() {
     require("sandbox");
     require("curl");

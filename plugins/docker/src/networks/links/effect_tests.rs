@@ -108,7 +108,7 @@ fn create_network() -> impl Network {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, root"]
 fn nftables_loses_and_filters_packets() {
     require("root");
     require("nftables");
@@ -120,7 +120,7 @@ fn nftables_loses_and_filters_packets() {
 }
 
 #[test]
-#[ignore = "needs nftables"]
+#[ignore = "needs nftables, root"]
 fn holders_disturb_packets() {
     require("root");
     require("nftables");
@@ -128,7 +128,7 @@ fn holders_disturb_packets() {
 }
 
 #[test]
-#[ignore = "needs nftables, netem"]
+#[ignore = "needs nftables, netem, root"]
 fn netem_disturbs_packets() {
     require("root");
     require("nftables");
