@@ -46,23 +46,29 @@ pub fn short<'a>(name: &'a str, platforms: &[String]) -> &'a str {
 /// sequences are taken out, of what was overwritten (`10%\r20%`) the last stays. With `colours`,
 /// colour sequences stay and are closed at the end.
 pub fn safe(line: &str, colours: bool) -> Cow<'_, str> {
-    if escapes::is_printable_ascii(line) || !line.chars().any(unsafe_character) {
+    if !has_unsafe_character(line) {
         return Cow::Borrowed(line);
     }
     let line = line.trim_end_matches('\r');
     let line = line.rsplit('\r').next().unwrap_or(line);
     let mut kept = String::with_capacity(line.len());
     let mut coloured = false;
-    for (_, piece) in escapes::pieces(line) {
-        match piece {
-            Piece::Escape(sequence) if colours && is_colour(sequence) => {
-                coloured = true;
-                kept.push_str(sequence);
-            }
-            Piece::Escape(_) => {}
-            Piece::Shown(it) | Piece::Hidden(it) if unsafe_character(it) => {}
-            Piece::Shown(it) | Piece::Hidden(it) => kept.push(it),
+    let mut rest = line;
+    loop {
+        let (text, escaped) = rest.split_at(rest.find('\u{1b}').unwrap_or(rest.len()));
+        if has_unsafe_character(text) {
+            kept.extend(text.split(unsafe_character));
+        } else {
+            kept.push_str(text);
         }
+        let Some((_, Piece::Escape(sequence))) = escapes::pieces(escaped).next() else {
+            break;
+        };
+        if colours && is_colour(sequence) {
+            coloured = true;
+            kept.push_str(sequence);
+        }
+        rest = &escaped[sequence.len()..];
     }
     if coloured {
         kept.push_str("\u{1b}[0m");
@@ -81,9 +87,13 @@ pub fn nonzero_counts<'a>(counts: impl IntoIterator<Item = (usize, &'a str)>) ->
     Vec::from_iter(counts.map(|(count, word)| format!("{count} {word}"))).join(", ")
 }
 
+fn has_unsafe_character(text: &str) -> bool {
+    !escapes::is_printable_ascii(text) && text.chars().any(unsafe_character)
+}
+
 /// Controls other than the tab, and characters that turn the direction of text.
 fn unsafe_character(character: char) -> bool {
-    is_harmful(character) && character != '\t'
+    !matches!(character, ' '..='~' | '\t') && is_harmful(character)
 }
 
 fn is_colour(sequence: &str) -> bool {
@@ -166,6 +176,7 @@ mod tests {
             ("turned \u{202e}txet", "turned txet"),
             ("cut off \u{1b}[31", "cut off "),
             ("c1 \u{9b}2J", "c1 2J"),
+            ("ü\u{7}\u{1b}[1m\u{1b}[2J\t東\u{202e}\u{1b}", "ü\t東"),
         ] {
             assert_eq!(safe(line, false), expected, "{line:?}");
         }
