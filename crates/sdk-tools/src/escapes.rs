@@ -96,7 +96,7 @@ pub fn is_hidden(character: char) -> bool {
 }
 
 /// Bytes of the escape sequence that `text` begins with: a CSI sequence, a string up to its end
-/// (OSC, DCS, …), or a single character.
+/// (OSC, DCS, …), the choice of a character set, or a single character.
 fn sequence(text: &str) -> usize {
     let mut rest = text.char_indices().skip(1);
     let Some((at, kind)) = rest.next() else {
@@ -114,6 +114,8 @@ fn sequence(text: &str) -> usize {
                 None => text.len(),
             }
         }
+        // `tput sgr0` prints `ESC ( B`.
+        '('..='+' if matches!(rest.next(), Some((_, '0'..='~'))) => at + 2,
         other => at + other.len_utf8(),
     }
 }
@@ -141,6 +143,7 @@ mod tests {
         assert!(!is_plain(line));
         assert!(is_plain("a\tb\nü 東 ‰ ©"));
         assert_eq!(shown(line), "abce");
+        assert_eq!(shown("a\u{1b}(B\u{1b}[mb\u{1b}(ü\u{1b}("), "abü");
         assert_eq!(shown("a\tb\nü\u{200b} 東\u{7f} ‰ ©"), "a\tb\nü 東 ‰ ©");
     }
 

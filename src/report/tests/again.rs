@@ -83,6 +83,24 @@ fn a_run_that_was_killed_is_unfinished_in_every_form() {
     }
 }
 
+#[test]
+fn junit_output_has_no_characters_that_xml_forbids() {
+    let at = || place("web", "web1", &[1]);
+    let failed = || Outcome::Failed(failure(Cause::Verify, "exit code 1"));
+    let mut sample = SampleRun::new(&["web"]);
+    sample
+        .subject("web", "test", &["web1"], &["exec web1"])
+        .step(at(), "exec web1", 1)
+        .prints(at(), "before\u{fffe}-\u{ffff}after")
+        .stepped(at(), "exec web1", 1, failed())
+        .finished("web", failed())
+        .over();
+    let (_dir, replay) = again(&sample);
+    let text = replay.text(Format::Junit).expect("text");
+    assert!(text.contains("before-after"), "{text}");
+    assert!(!text.contains(['\u{fffe}', '\u{ffff}']), "{text}");
+}
+
 /// A test of web1's ended.
 fn answers(place: Place, status: banquet_sdk::CaseStatus) -> EventKind {
     EventKind::TestFinished {
