@@ -59,12 +59,15 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
 
 fn merge(report: &Report) -> Result<Exit, CliError> {
     let build = provenance::current_build();
-    let merge = Merge::read(&report.merge, &build, !report.allow_different_files).map_err(|message| {
-        CliError::usage(
-            message,
-            ["Run each shard in the same build, with the same files and options.", "If only the kitchen files differ, and on purpose, add `--allow-different-files`."],
-        )
-    })?;
+    let merge =
+        Merge::read(&report.merge, &build, !report.allow_different_files).map_err(|message| {
+            let hints = [
+                "Run each shard in the same build, with the same files and options.",
+                "If the kitchen files differ, also compare the agents' kitchen.local.yml.",
+                "If they differ on purpose, add `--allow-different-files`.",
+            ];
+            CliError::usage(message, hints)
+        })?;
     let failed = |error| CliError::failed(Exit::Infrastructure, "join the records", error);
     let directory = tempfile::tempdir().map_err(failed)?;
     let path = directory.path().join(EVENTS);
