@@ -123,7 +123,7 @@ run_rustdoc() {
 
 # Compares with each release that has `stores`. Types gained fields after the older ones.
 run_releases() {
-    local stores commit built library latest more_needs status=0
+    local stores commit built library status=0
     prepare_suite releases
     stage "releases: today's API"
     tests/releases/rustdoc-json . "$scratch/api"
@@ -141,17 +141,21 @@ run_releases() {
                 --baseline-rustdoc "$library" --current-rustdoc "$scratch/api/${library##*/}" || status=1
         done
     done
-    latest=$(basename --multiple "$BANQUET_RELEASES"/* | git rev-list --stdin --max-count=1)
     for built in "$BANQUET_RELEASES"/*; do
-        commit=${built##*/}
-        more_needs=
-        [[ $latest != "$commit"* ]] || more_needs=docker,compose,opentofu
-        stage "releases: the end-to-end tests of $commit"
-        tests/releases/run-tests "$commit" "$CARGO_TARGET_DIR/debug/kitchen" --with="$more_needs" || status=1
+        stage "releases: the end-to-end tests of ${built##*/}"
+        tests/releases/run-tests "${built##*/}" "$CARGO_TARGET_DIR/debug/kitchen" || status=1
     done
     test_suite releases
     [ "$status" = 0 ] || echo "cargo-semver-checks or a test of a release has failed; see above." >&2
     return "$status"
+}
+
+run_releases-compose() {
+    local latest
+    prepare_suite releases-compose
+    latest=$(dirname tests/releases/*/stores | cut -d / -f 3 | git rev-list --stdin --max-count=1)
+    stage "releases-compose: the tests of ${latest:0:7}"
+    tests/releases/run-tests "$latest" "$CARGO_TARGET_DIR/debug/kitchen" --with docker,compose compose::
 }
 
 run_openstack() {
