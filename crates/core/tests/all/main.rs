@@ -2,6 +2,7 @@
 //! workspace.
 
 mod dialer;
+mod gossip;
 mod inspect;
 mod macros;
 mod ports;

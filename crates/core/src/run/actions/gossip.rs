@@ -79,7 +79,7 @@ pub(crate) async fn late_gossip(job: &Job<'_>, scope: &Scope) -> Result<(), Fail
 /// Asks a member for its host name, if the driver reports none. One that does not answer
 /// has no host name.
 async fn learn_host_name(job: &Job<'_>, member: &Member, scope: &Scope) {
-    let mut state = member.state();
+    let mut state = member.state_for_fault();
     if state.str("host_name").is_some() {
         return;
     }
@@ -111,7 +111,9 @@ async fn inform(
     let instance = &member.instance;
     let phase = async {
         let driver = job.driver_of(member)?;
-        let (mut state, cx) = driver_context(job, member, scope).await?;
+        let (_, cx) = driver_context(job, member, scope).await?;
+        // An action on this member may end meanwhile, so only the changed keys are stored.
+        let mut state = member.state_for_fault();
         let error = |error| Failure::driver(error, &cx);
         driver
             .late_gossip(&cx, peers, &mut state)
