@@ -188,6 +188,7 @@ async fn lease(cx: &Context, settings: &Settings, state: &mut State) -> Result<H
     let leases = Leases(settings.leases(cx)?);
     let limit = cx.within(Duration::from_secs(settings.lease_timeout));
     let started = tokio::time::Instant::now();
+    let mut has_announced_wait = false;
     loop {
         let mut holders = Vec::new();
         for host in &settings.hosts {
@@ -204,7 +205,8 @@ async fn lease(cx: &Context, settings: &Settings, state: &mut State) -> Result<H
         if started.elapsed() + INTERVAL > limit {
             return Err(none_free(&holders, &leases, settings.lease_timeout));
         }
-        if started.elapsed() < INTERVAL {
+        if !has_announced_wait {
+            has_announced_wait = true;
             cx.note("every host of the pool is in use; waiting for one")
                 .await;
         }
