@@ -14,10 +14,7 @@ use quick_junit::{
 
 use super::links::relative_path;
 use super::outputs::Outputs;
-use super::text::{AS_EXPECTED, safe_lines};
-
-/// Characters that a terminal accepts, but XML does not.
-const NOT_IN_XML: [char; 2] = ['\u{fffe}', '\u{ffff}'];
+use super::text::{AS_EXPECTED, NOT_IN_MARKUP, safe_lines};
 
 /// Bytes of output that are attached to what passed.
 const PASSED: usize = 4 << 10;
@@ -115,7 +112,7 @@ fn output(subject: &Subject, case: &Case, index: usize, outputs: &Outputs) -> St
         text.push_str(&output.text(bytes));
     }
     // Tabs are lost on the way through `quick-junit`.
-    text.replace('\t', "    ").replace(NOT_IN_XML, "")
+    text.replace('\t', "    ").replace(NOT_IN_MARKUP, "")
 }
 
 /// `create of web1-centos-7`.
@@ -330,5 +327,5 @@ pub(super) fn add_warnings(suite: &mut TestSuite, warnings: &[WeakPass]) {
 
 /// Without what a terminal would obey and what XML does not have; lines stay.
 pub(super) fn clean(text: &str) -> String {
-    safe_lines(text.lines()).replace(NOT_IN_XML, "")
+    safe_lines(text.lines()).replace(NOT_IN_MARKUP, "")
 }

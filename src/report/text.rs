@@ -11,6 +11,9 @@ use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
 pub use banquet_sdk_tools::text::capitalize as capital;
 
+/// Characters that a terminal accepts, but XML and HTML do not.
+pub(super) const NOT_IN_MARKUP: [char; 2] = ['\u{fffe}', '\u{ffff}'];
+
 /// A duration in Test Kitchen's form (lib/kitchen/util.rb): `(1m2.50s)` without the brackets.
 pub fn minutes(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();

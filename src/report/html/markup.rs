@@ -4,7 +4,7 @@ use banquet_core::verdict::{Ended, Verdict, duration};
 use jiff::Timestamp;
 use maud::{Markup, Render, html};
 
-use crate::report::text::{elapsed, minutes, safe};
+use crate::report::text::{NOT_IN_MARKUP, elapsed, minutes, safe};
 
 /// The clock of the page: it begins with the run.
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +62,7 @@ impl Render for Text<'_> {
             if index > 0 {
                 page.push('\n');
             }
-            for piece in safe(line, false).split(['\u{fffe}', '\u{ffff}']) {
+            for piece in safe(line, false).split(NOT_IN_MARKUP) {
                 piece.render_to(page);
             }
         }

@@ -7,6 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use banquet_sdk::{Line, Output, Stream, async_trait};
 
 use super::failure::indent_lines;
+use crate::escapes::{self, Piece};
 
 /// Hands lines on and shows each, without colours, to a function that keeps what it needs in a `T`.
 pub struct Watch<'a, T> {
@@ -92,14 +93,17 @@ pub fn plain(text: &str) -> Cow<'_, str> {
     if !text.contains('\u{1b}') {
         return Cow::Borrowed(text);
     }
-    let mut all = text.split('\u{1b}');
-    let mut plain = all.next().unwrap_or_default().to_owned();
-    for piece in all {
-        let rest = piece.strip_prefix('[').map(|piece| {
-            let end = piece.find(|c: char| c.is_ascii_alphabetic());
-            end.map_or("", |end| &piece[end + 1..])
-        });
-        plain.push_str(rest.unwrap_or(piece));
+    let mut plain = String::with_capacity(text.len());
+    // An unfinished sequence ends with its line.
+    for (index, line) in text.split('\n').enumerate() {
+        if index > 0 {
+            plain.push('\n');
+        }
+        for (_, piece) in escapes::pieces(line) {
+            if let Piece::Shown(character) | Piece::Hidden(character) = piece {
+                plain.push(character);
+            }
+        }
     }
     Cow::Owned(plain)
 }
@@ -117,6 +121,7 @@ mod tests {
             "changed: [db]!"
         );
         assert_eq!(plain("a\u{1b}[1"), "a");
+        assert_eq!(plain("a\u{1b}(B\u{1b}[m\r\u{1b}]0;title\nb"), "a\r\nb");
     }
 
     #[tokio::test]
