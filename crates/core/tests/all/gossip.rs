@@ -16,13 +16,13 @@ use crate::support::{Project, open_session};
 const KITCHEN_YML: &str = "
 driver: slow
 transport: dummy
-provisioner: {name: dummy, sleep: 1}
+provisioner: {name: dummy, sleep: SECONDS}
 platforms: [{name: host}]
 suites: [{name: web}, {name: db}]
 multisuites: [{name: app, steps: [converge db, {concurrent: [destroy db, converge web]}]}]
 ";
 
-/// A dummy whose late gossip takes longer than a converge.
+/// A dummy whose late gossip takes five seconds.
 #[derive(Clone, Default)]
 struct SlowGossip {
     last_state_of_web: Arc<MemoryStore>,
@@ -65,7 +65,16 @@ impl Driver for SlowGossip {
 
 #[tokio::test(start_paused = true)]
 async fn converge_that_ends_during_gossip_stays_in_the_state() {
-    let project = Project::with_whole_file(KITCHEN_YML);
+    assert_state_has_converge_and_gossip("1").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn gossip_that_ends_during_a_converge_stays_in_the_state() {
+    assert_state_has_converge_and_gossip("10").await;
+}
+
+async fn assert_state_has_converge_and_gossip(seconds_of_converge: &str) {
+    let project = Project::with_whole_file(&KITCHEN_YML.replace("SECONDS", seconds_of_converge));
     let driver = SlowGossip::default();
     let session = open_session(project.directory.path(), |registry| {
         registry.add_driver(driver.clone());

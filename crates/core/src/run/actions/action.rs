@@ -105,7 +105,6 @@ async fn hooked(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let mut state = member.state();
-    let initial = scope.step_socket.is_some().then(|| state.clone());
     let (mut access, began) = (None, job.clock.now());
     let mut ended = scope
         .limit(work.action.form().word, async {
@@ -134,8 +133,10 @@ async fn hooked(
             }
         })
         .await;
-    if let Some(initial) = initial {
-        state = rebase_state(member, &initial, &state);
+    // A step that the tests requested may have run other actions on this member, whose results `note`
+    // must replace.
+    if scope.step_socket.is_some() && state.checkpoint().is_ok() {
+        state = member.state();
     }
     if let Some(access) = access {
         ended = access.close(job, ended).boxed().await;
@@ -234,21 +235,4 @@ fn note(
         .checkpoint()
         .map_err(|error| Failure::of(Cause::Infrastructure, error));
     ended.and(saved)
-}
-
-/// The member's current state with the changes that a verifier has made to its copy of `initial`.
-/// A step that the tests requested may have restarted the member meanwhile.
-fn rebase_state(member: &Member, initial: &State, changed: &State) -> State {
-    let mut state = member.state();
-    for (key, value) in changed.values() {
-        if initial.get(key) != Some(value) {
-            state.set(key, value.clone());
-        }
-    }
-    for key in initial.values().keys() {
-        if changed.get(key).is_none() {
-            state.remove(key);
-        }
-    }
-    state
 }

@@ -112,7 +112,7 @@ async fn inform(
     let phase = async {
         let driver = job.driver_of(member)?;
         let (_, cx) = driver_context(job, member, scope).await?;
-        // An action on this member may end meanwhile, so only the changed keys are stored.
+        // Another step may destroy the member meanwhile.
         let mut state = member.state_for_fault();
         let error = |error| Failure::driver(error, &cx);
         driver

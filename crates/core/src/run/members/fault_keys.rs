@@ -1,7 +1,7 @@
 //! The keys of a member's state that faults write. An action can work on an older copy of the state at
 //! the same time, and neither may undo the other's changes.
 
-use std::borrow::Cow;
+use std::sync::Arc;
 
 use banquet_sdk_tools::links::holders;
 use serde_json::{Map, Value};
@@ -11,18 +11,13 @@ pub(crate) const START_IS_DUE: &str = "start_is_due";
 
 const ALL: [&str; 2] = [holders::STATE_KEY, START_IS_DUE];
 
-/// `values`, with these keys as they are in `stored`.
-pub(super) fn keep_stored<'a>(
-    values: &'a Map<String, Value>,
-    stored: &Map<String, Value>,
-) -> Cow<'a, Map<String, Value>> {
-    let mut values = Cow::Borrowed(values);
+/// Gives these keys in `values` the values that they have in `stored`.
+pub(super) fn restore(stored: &Map<String, Value>, values: &mut Arc<Map<String, Value>>) {
     for key in ALL {
         if values.get(key) != stored.get(key) {
-            copy_key(key, stored, values.to_mut());
+            copy_key(key, stored, Arc::make_mut(values));
         }
     }
-    values
 }
 
 /// Changes in `stored` only what differs between `before` and `after`.

@@ -1,6 +1,5 @@
 //! One machine of a job: its state, on disk at every checkpoint, and the way to it.
 
-use std::borrow::Cow;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -60,17 +59,16 @@ impl Store {
     /// Goes on where the file could not be written and `is_allowed` says so.
     fn put(
         &self,
-        values: &Map<String, Value>,
+        mut values: Arc<Map<String, Value>>,
         is_allowed: impl FnOnce(&Error) -> bool,
     ) -> banquet_sdk::Result<()> {
         let before = self.current().clone();
-        let mut values = Cow::Borrowed(values);
         if !Maker::is_noted_in(&values) {
             let noted = Maker::of(&before);
             noted
                 .as_ref()
                 .unwrap_or(&self.maker)
-                .noted_in(values.to_mut());
+                .noted_in(Arc::make_mut(&mut values));
         }
         if *before == *values {
             return Ok(());
@@ -79,35 +77,51 @@ impl Store {
         tracing::debug!(file = ?self.file.path(), keys = ?Vec::from_iter(values.keys()), "checkpoint");
         match self.file.write(&values) {
             Err(error) if !is_allowed(&error) => return Err(error.into()),
-            _ => *self.current() = Arc::new(values.into_owned()),
+            _ => *self.current() = values,
         }
         Ok(())
     }
 }
 
-impl StateStore for Store {
-    fn save(&self, values: &Map<String, Value>) -> banquet_sdk::Result<()> {
-        let values = fault_keys::keep_stored(values, &self.current());
-        self.put(&values, |_| false)
-    }
-}
-
-/// Stores only the keys that have changed since its last checkpoint.
+/// Stores only the keys that have changed since its last checkpoint. An action, a fault and gossip can
+/// each hold a copy of the state at the same time, and none may undo the changes of another.
 struct Merging {
     store: Arc<Store>,
     last: Mutex<Arc<Map<String, Value>>>,
+    writer: Writer,
+}
+
+/// Who holds a copy of the state.
+#[derive(Clone, Copy)]
+enum Writer {
+    /// Can create the state, and cannot write the [`fault_keys`].
+    Action,
+    /// Can write all keys, but only while the member exists.
+    Fault,
 }
 
 impl StateStore for Merging {
     fn save(&self, values: &Map<String, Value>) -> banquet_sdk::Result<()> {
-        let (mut last, mut merged) = (locked(&self.last), Map::clone(&self.store.current()));
-        // The member was destroyed meanwhile.
-        if merged.is_empty() {
-            return Ok(());
+        let mut last = locked(&self.last);
+        let stored = self.store.current().clone();
+        // Usually nobody else has written, and one copy serves as `last` and as the stored state.
+        let values = if **last == *values {
+            last.clone()
+        } else {
+            Arc::new(values.clone())
+        };
+        let mut merged = values.clone();
+        if stored != *last {
+            merged = stored.clone();
+            fault_keys::apply_changes(&last, &values, Arc::make_mut(&mut merged));
         }
-        fault_keys::apply_changes(&last, values, &mut merged);
-        self.store.put(&merged, |_| false)?;
-        *last = Arc::new(values.clone());
+        match self.writer {
+            Writer::Action => fault_keys::restore(&stored, &mut merged),
+            Writer::Fault if stored.is_empty() => return Ok(()),
+            Writer::Fault => {}
+        }
+        self.store.put(merged, |_| false)?;
+        *last = values;
         Ok(())
     }
 }
@@ -118,7 +132,7 @@ struct Fading(Arc<Store>);
 
 impl StateStore for Fading {
     fn save(&self, values: &Map<String, Value>) -> banquet_sdk::Result<()> {
-        self.0.put(values, Error::is_full)
+        self.0.put(Arc::new(values.clone()), Error::is_full)
     }
 }
 
@@ -178,14 +192,23 @@ impl Member {
 
     /// A copy of the state, for one action to work with.
     pub fn state(&self) -> State {
-        State::shared(self.store.current().clone(), self.store.clone())
+        self.copy_state(Writer::Action)
     }
 
-    /// A copy of the state that may change beside an action. Only this one can write the [`fault_keys`].
+    /// A copy of the state that stores nothing once the member is destroyed. Only this one can write
+    /// the [`fault_keys`].
     pub fn state_for_fault(&self) -> State {
+        self.copy_state(Writer::Fault)
+    }
+
+    fn copy_state(&self, writer: Writer) -> State {
         let values = self.store.current().clone();
-        let (store, last) = (self.store.clone(), Mutex::new(values.clone()));
-        State::shared(values, Arc::new(Merging { store, last }))
+        let store = Merging {
+            store: self.store.clone(),
+            last: Mutex::new(values.clone()),
+            writer,
+        };
+        State::shared(values, Arc::new(store))
     }
 
     /// `state` for a driver that removes the machine: its checkpoints need no room on a disk.
@@ -195,7 +218,9 @@ impl Member {
 
     /// `state` with checkpoints that must be kept.
     pub fn kept(&self, state: &State) -> State {
-        State::new(state.values().clone(), self.store.clone())
+        let mut kept = self.state();
+        kept.replace(state.values().clone());
+        kept
     }
 
     /// The last action that succeeded.
