@@ -133,9 +133,11 @@ async fn hooked(
             }
         })
         .await;
-    // A step that the tests requested may have run other actions on this member, whose results `note`
-    // must replace.
-    if scope.step_socket.is_some() && state.checkpoint().is_ok() {
+    // A step that the tests requested may have changed `last_action`. In the old copy, `note` could set
+    // it to the value that it has there, which is no change and would not be stored.
+    if scope.step_socket.is_some() {
+        let saved = state.checkpoint();
+        ended = ended.and(saved.map_err(|error| Failure::of(Cause::Infrastructure, error)));
         state = member.state();
     }
     if let Some(access) = access {

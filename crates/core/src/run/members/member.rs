@@ -2,22 +2,22 @@
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Peer, State, StateStore};
+use banquet_sdk::{Peer, State};
 use banquet_sdk_tools::Secrets;
 use serde_json::{Map, Value};
 
 use super::connection::SharedConnection;
-use super::fault_keys;
 use super::gathering::Ticket;
+use super::state_store::{Fading, Store, Writer};
 use crate::event::{Cause, Failure};
 use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Plugins};
 use crate::plan::as_made;
 use crate::run::events::secrets::learn_state;
 use crate::run::mutex::locked;
-use crate::state::{Error, Maker, StateFile};
+use crate::state::{Maker, StateFile};
 
 pub(crate) struct Member {
     pub instance: Arc<Instance>,
@@ -39,101 +39,6 @@ pub(crate) struct Member {
     pub replaced: tokio::sync::Notify,
     /// Set while it waits to be created or destroyed together with others.
     pub ticket: Mutex<Option<Ticket>>,
-}
-
-/// Puts each checkpoint on disk, then before the eyes of all who only read.
-struct Store {
-    file: StateFile,
-    /// What a driver notes may be a secret from then on.
-    secrets: Secrets,
-    /// Noted in every state that does not say who made its machine.
-    maker: Maker,
-    current: Mutex<Arc<Map<String, Value>>>,
-}
-
-impl Store {
-    fn current(&self) -> MutexGuard<'_, Arc<Map<String, Value>>> {
-        locked(&self.current)
-    }
-
-    /// Goes on where the file could not be written and `is_allowed` says so.
-    fn put(
-        &self,
-        mut values: Arc<Map<String, Value>>,
-        is_allowed: impl FnOnce(&Error) -> bool,
-    ) -> banquet_sdk::Result<()> {
-        let before = self.current().clone();
-        if !Maker::is_noted_in(&values) {
-            let noted = Maker::of(&before);
-            noted
-                .as_ref()
-                .unwrap_or(&self.maker)
-                .noted_in(Arc::make_mut(&mut values));
-        }
-        if *before == *values {
-            return Ok(());
-        }
-        learn_state(&self.secrets, &values, &before);
-        tracing::debug!(file = ?self.file.path(), keys = ?Vec::from_iter(values.keys()), "checkpoint");
-        match self.file.write(&values) {
-            Err(error) if !is_allowed(&error) => return Err(error.into()),
-            _ => *self.current() = values,
-        }
-        Ok(())
-    }
-}
-
-/// Stores only the keys that have changed since its last checkpoint. An action, a fault and gossip can
-/// each hold a copy of the state at the same time, and none may undo the changes of another.
-struct Merging {
-    store: Arc<Store>,
-    last: Mutex<Arc<Map<String, Value>>>,
-    writer: Writer,
-}
-
-/// Who holds a copy of the state.
-#[derive(Clone, Copy)]
-enum Writer {
-    /// Can create the state, and cannot write the [`fault_keys`].
-    Action,
-    /// Can write all keys, but only while the member exists.
-    Fault,
-}
-
-impl StateStore for Merging {
-    fn save(&self, values: &Map<String, Value>) -> banquet_sdk::Result<()> {
-        let mut last = locked(&self.last);
-        let stored = self.store.current().clone();
-        // Usually nobody else has written, and one copy serves as `last` and as the stored state.
-        let values = if **last == *values {
-            last.clone()
-        } else {
-            Arc::new(values.clone())
-        };
-        let mut merged = values.clone();
-        if stored != *last {
-            merged = stored.clone();
-            fault_keys::apply_changes(&last, &values, Arc::make_mut(&mut merged));
-        }
-        match self.writer {
-            Writer::Action => fault_keys::restore(&stored, &mut merged),
-            Writer::Fault if stored.is_empty() => return Ok(()),
-            Writer::Fault => {}
-        }
-        self.store.put(merged, |_| false)?;
-        *last = values;
-        Ok(())
-    }
-}
-
-/// The store of a machine that is being removed: on a full disk the file still names what is gone by
-/// then, which the next `destroy` looks for in vain. Of too much known nothing is lost.
-struct Fading(Arc<Store>);
-
-impl StateStore for Fading {
-    fn save(&self, values: &Map<String, Value>) -> banquet_sdk::Result<()> {
-        self.0.put(Arc::new(values.clone()), Error::is_full)
-    }
 }
 
 /// The names of the instances of each group.
@@ -192,23 +97,13 @@ impl Member {
 
     /// A copy of the state, for one action to work with.
     pub fn state(&self) -> State {
-        self.copy_state(Writer::Action)
+        self.store.copy(Writer::Action)
     }
 
     /// A copy of the state that stores nothing once the member is destroyed. Only this one can write
-    /// the [`fault_keys`].
+    /// the [`super::fault_keys`].
     pub fn state_for_fault(&self) -> State {
-        self.copy_state(Writer::Fault)
-    }
-
-    fn copy_state(&self, writer: Writer) -> State {
-        let values = self.store.current().clone();
-        let store = Merging {
-            store: self.store.clone(),
-            last: Mutex::new(values.clone()),
-            writer,
-        };
-        State::shared(values, Arc::new(store))
+        self.store.copy(Writer::Fault)
     }
 
     /// `state` for a driver that removes the machine: its checkpoints need no room on a disk.

@@ -16,4 +16,5 @@ pub(crate) mod rewriting;
 pub(crate) mod roster;
 pub(crate) mod runner;
 pub(crate) mod service;
+mod state_store;
 pub(crate) mod workstation;
