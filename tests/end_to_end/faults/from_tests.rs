@@ -4,7 +4,7 @@
 use serde_json::Value;
 
 use super::single_step::{SANDBOXES, in_force};
-use crate::support::{Project, require};
+use crate::support::{Project, ignore_without, require};
 
 const HEALED: &str = "  - {step: exec a, command: /srv/reach b, name: healed}\n";
 
@@ -290,4 +290,48 @@ fn secrets_in_a_requested_step_are_masked() {
     ran.prints("Step 2.1").prints_no("correct-horse-42");
     let reply = project.read("reply");
     assert!(!reply.is_empty() && !reply.contains("correct-horse-42"));
+}
+
+/// A sandbox whose verifier runs `script`. Its `post_create` hook hangs once if the file `hang` exists.
+fn recreated_sandbox(script: &str) -> Project {
+    let config = "
+driver: sandbox
+provisioner: {name: shell, command: touch /srv/installed}
+verifier: {name: shell, command: sh -e test.sh}
+lifecycle:
+  post_create: [{local: 'if test -e hang; then rm hang; sleep 600; fi'}]
+platforms: [{name: host}]
+suites: [{name: web, start: 'setsid -f sleep 600 >/dev/null 2>&1'}]
+multisuites:
+- name: app
+  steps:
+  - converge web
+  - {step: verify web, timeout: 2m}
+  - {step: exec web, command: test -e /srv/installed}
+";
+    Project::new()
+        .file("kitchen.yml", config)
+        .file("test.sh", script)
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn abandoned_recreate_is_finished_before_the_next_step() {
+    let script = "touch hang
+        kitchen step app 'recreate web' &
+        while test -e hang; do sleep 0.1; done
+        kill $!";
+    recreated_sandbox(script).kitchen("test").succeeds();
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn repeated_verify_that_recreates_its_member_is_the_last_action() {
+    let project = recreated_sandbox("kitchen step app 'recreate web'");
+    project.kitchen("converge").succeeds();
+    for _ in 0..2 {
+        project.kitchen("verify").succeeds();
+        let state = project.read(".kitchen/web-host.yml");
+        assert!(state.contains("last_action: verify"), "{state}");
+    }
 }

@@ -175,13 +175,17 @@ pub(super) async fn run_due_starts(job: &Job<'_>) -> Result<bool, Failure> {
     Ok(has_started)
 }
 
-/// Puts the members back into the ledger whose new machine an earlier run has set up only in part.
+/// Puts the selected members back into the ledger if their new machine is set up only in part.
 /// Undoing that replaces them once more, because a converge need not work twice on one machine.
-pub(super) async fn reopen_recreations(job: &Job<'_>) -> Result<(), Failure> {
+pub(super) async fn reopen_recreations(
+    job: &Job<'_>,
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<(), Failure> {
     let scope = &Scope::new(&job.run.stop.soon);
     for member in job.members.iter() {
         let instance = &member.instance;
-        if recreation::needs_setup(member)
+        if is_selected(&instance.name)
+            && recreation::needs_setup(member)
             && job.ledger.silenced(&instance.name).is_none()
             && status(job, member, scope).await? != Status::Absent
         {

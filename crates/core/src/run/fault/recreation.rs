@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use super::links::cover_new_addresses;
 use super::report::report_healed;
+use super::requested::RequestedFaults;
 use super::sites;
 use crate::compat;
 use crate::event::{Cause, Failure};
@@ -40,6 +41,9 @@ pub(in crate::run) fn begin(
     member: &Member,
     converges: bool,
 ) -> Result<(), Failure> {
+    if let Some(requested) = RequestedFaults::current() {
+        requested.add_recreated(&member.instance.name);
+    }
     let (mut state, created) = (member.state(), compat::CREATE.form().word);
     state.set(NEEDS_MACHINE, true);
     if !converges {
@@ -59,7 +63,7 @@ pub(in crate::run) fn mark_replaced(member: &Member) -> Result<(), Failure> {
 }
 
 fn remove_key(member: &Member, key: &str) -> Result<(), Failure> {
-    let mut state = member.state();
+    let mut state = member.state_for_fault();
     state.remove(key);
     Ok(state.checkpoint()?)
 }

@@ -11,9 +11,14 @@ tokio::task_local! {
     static CURRENT: RequestedFaults;
 }
 
-/// The numbers of the faults in the ledger. Clones share them.
+/// Clones share their lists.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct RequestedFaults(Arc<Mutex<Vec<u64>>>);
+pub(crate) struct RequestedFaults {
+    /// The numbers of the faults in the ledger.
+    ids: Arc<Mutex<Vec<u64>>>,
+    /// Names of instances. A `recreate` leaves the ledger before its new machine is set up.
+    recreated: Arc<Mutex<Vec<String>>>,
+}
 
 impl RequestedFaults {
     /// Those of the test whose request is being executed, if any.
@@ -27,11 +32,19 @@ impl RequestedFaults {
     }
 
     pub fn add(&self, id: u64) {
-        locked(&self.0).push(id);
+        locked(&self.ids).push(id);
+    }
+
+    pub fn add_recreated(&self, instance: &str) {
+        locked(&self.recreated).push(instance.to_owned());
+    }
+
+    pub fn has_recreated(&self, instance: &str) -> bool {
+        locked(&self.recreated).iter().any(|name| name == instance)
     }
 
     /// Includes those that have been undone.
     pub fn ids(&self) -> Vec<u64> {
-        locked(&self.0).clone()
+        locked(&self.ids).clone()
     }
 }

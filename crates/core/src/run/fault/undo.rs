@@ -55,7 +55,10 @@ pub(in crate::run) async fn undo_requested(
         return Ok(());
     }
     let scope = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    faults.track(undo(job, &faults.ids(), &scope)).await
+    let reopening = reopen_recreations(job, |instance| faults.has_recreated(instance));
+    let reopened = faults.track(Box::pin(reopening)).await;
+    let undone = faults.track(undo(job, &faults.ids(), &scope)).await;
+    reopened.and(undone)
 }
 
 /// Undoes these faults, and waits until the members that were off or paused are `ready`.
@@ -147,7 +150,7 @@ pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure>
     if job.task.keeps_held_faults {
         job.ledger.load_held();
     }
-    Box::pin(reopen_recreations(job)).await?;
+    Box::pin(reopen_recreations(job, |_| true)).await?;
     let (held, broken) = job.ledger.held_and_transient();
     // A member that comes back gets the rules of the network faults that are not undone yet.
     if !held.is_empty() || broken.iter().any(|it| !it.impact().is_links()) {
