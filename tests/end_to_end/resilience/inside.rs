@@ -2,7 +2,7 @@
 
 use super::trio::{SANDBOX, TEST, trio};
 use crate::commands::snapshots::DOCKER;
-use crate::support::require;
+use crate::support::{ignore_without, require};
 
 const SERVICE: &str = "process: 'tail -f', start: 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid', ready: {command: 'grep -q tail /proc/$(cat /pid)/comm'}";
 
@@ -132,4 +132,31 @@ fn files_come_home_even_from_a_member_that_was_off() {
         ["early\n", "why\n"]
     );
     assert!(project.read("h.html").contains("/files/a-p/srv/log/db\">"));
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn heal_starts_a_killed_process_if_the_kitchen_died_during_its_start() {
+    let serve = "tail -f /dev/null >/dev/null 2>&1 &";
+    let hang_once =
+        "test -e /tried || { touch /tried; echo start hangs | tr a-z A-Z; exec sleep 600; }";
+    let service = format!(
+        "process: tail, start: '{hang_once}; {serve}', ready: {{command: 'grep -qsx tail /proc/*/comm'}}"
+    );
+    let steps = format!(
+        "{{step: exec a, command: '{serve}'}}
+        {{step: wait a, command: 'grep -qsx tail /proc/*/comm'}}
+        {{step: kill a, process: true, for: 10ms}}"
+    );
+    let project = trio(SANDBOX, &service, &steps);
+    project
+        .start("test")
+        .until("START HANGS")
+        .signal("KILL")
+        .wait();
+
+    project.kitchen("heal").succeeds().prints("Healed: kill a");
+    project
+        .kitchen("exec a-p -c 'grep -qsx tail /proc/*/comm && ! ls /dev/kitchen-fault-*'")
+        .succeeds();
 }

@@ -106,18 +106,34 @@ impl Fault for Signal {
             return Ok(());
         }
         let has_ended = self.call(target, "undo_signal").await?.trim() == "start";
-        if !has_ended || !target.may_restart {
+        if !has_ended {
             return Ok(());
         }
-        if target.machine.instance().service.start.is_empty() {
-            let message = format!(
-                "the process of `{}` does not run, and its suite has no `start`",
-                target.text
-            );
-            target.machine.report().warn_of_subject(&message).await;
+        let started = restart_service(target).await;
+        let is_interrupted = started
+            .as_ref()
+            .is_err_and(|failure| failure.cause == Cause::Interrupted);
+        // A `start` that has failed must not fail every later command.
+        if !is_interrupted {
+            // If the member has ended meanwhile, the file is gone with it.
+            let _ = self.call(target, "forget_signal").await;
         }
-        target.start_service().await
+        started
     }
+}
+
+async fn restart_service(target: &FaultTarget<'_>) -> Result<(), Failure> {
+    if !target.may_restart {
+        return Ok(());
+    }
+    if target.machine.instance().service.start.is_empty() {
+        let message = format!(
+            "the process of `{}` does not run, and its suite has no `start`",
+            target.text
+        );
+        target.machine.report().warn_of_subject(&message).await;
+    }
+    target.start_service().await
 }
 
 pub(super) const PROCESS: Key = key! {

@@ -100,9 +100,13 @@ undo_signal() {
     # Another pause of the same processes ends with this one.
     [ "$3" != STOP ] || rm -f /dev/kitchen-fault-*.paused
     found=$(matching "$2")
-    case $found in "$(cat "/dev/$1") "*) ;; *) echo start ;; esac
     [ "$3" != STOP ] || kill -s CONT ${found#????} 2>/dev/null
-    rm "/dev/$1"
+    case $found in "$(cat "/dev/$1") "*) forget_signal "$1" ;; *) echo start ;; esac
+}
+
+# The file stays until the service was started, so that the next command starts it if the kitchen is killed before.
+forget_signal() {
+    rm -f "/dev/$1"
 }
 
 # A supervisor that replaces a paused process has reacted to the fault, so only the same processes count.
