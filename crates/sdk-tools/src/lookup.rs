@@ -5,6 +5,9 @@ use std::path::{Component, Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Tests, Verifier};
 
+/// Set for a member of a suite with `count`: the name of that suite, without the number.
+pub const BASE_SUITE_VARIABLE: &str = "KITCHEN_SUITE_BASE";
+
 /// Why a path is refused in which a name begins with a dot, and what to do.
 pub const HIDDEN: &str = "a name in it begins with a dot, and what does so holds no tests";
 /// What to do about a test that [`HIDDEN`] speaks of.

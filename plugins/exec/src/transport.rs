@@ -10,6 +10,7 @@ use banquet_sdk::{
     PluginInfo, PortStream, Result, State, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::process;
+use banquet_sdk_tools::shell::unlisted;
 use banquet_sdk_tools::{os, powershell};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -82,6 +83,13 @@ impl Connection for Local {
         let alternative =
             "Give the platform `os_type: windows`, so that its commands run in PowerShell.";
         os::needs_unix("a POSIX shell for the transport exec", alternative)?;
+        // `sudo` may forbid variables, so a command that has none does not get one.
+        let may_have_variables = exec.user.is_none() || !exec.environment.is_empty();
+        let exec = if may_have_variables {
+            &unlisted::exec(exec)
+        } else {
+            exec
+        };
         let mut command = process::shell(&become_user(exec), &exec.command);
         command.current_dir(&self.root).envs(&exec.environment);
         process::run(command, &exec.stdin, output).await

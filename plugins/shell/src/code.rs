@@ -2,6 +2,7 @@
 
 use banquet_sdk::Shell;
 use banquet_sdk_tools::powershell::{self, EXIT_ON_FAILURE};
+use banquet_sdk_tools::shell::unlisted;
 use banquet_sdk_tools::tool::Sudo;
 use serde_json::json;
 use shell_words::quote;
@@ -55,8 +56,8 @@ impl Code {
         let (root, changes, mark) = (quote(&self.root), quote(&self.changes), quote(mark));
         let work = match work {
             Work::Command(code) => format!(
-                "rm -f {changes}\nmkdir -p {root} || exit\nsh -c {}",
-                quote(code)
+                "rm -f {changes}\nmkdir -p {root} || exit\n{}",
+                unlisted::in_new_shell(code)
             ),
             Work::Script {
                 name,

@@ -20,6 +20,7 @@ use tokio::time::Instant;
 
 use crate::exec::{Input, Sink, Text, run};
 use crate::failure::{Failure, Retry};
+use crate::script::in_own_shell;
 use crate::script::{Label, Script};
 use crate::session::Session;
 use crate::target::Target;
@@ -373,7 +374,7 @@ impl Connection for SshConnection {
         let on_terminal = self.needs_terminal(exec).await?;
         let (session, permit, channel) = self.channel().await?;
         // Archives are no text: only commands of others run on a terminal.
-        let mut script = Script::with_terminal(exec, &session.login(), on_terminal);
+        let mut script = Script::with_terminal(&in_own_shell(exec), &session.login(), on_terminal);
         self.label.attach(&mut script);
         let status = run(&session, channel, Some(permit), script, input, &mut lines).await;
         // What came before the connection was cut is worth reading, too.

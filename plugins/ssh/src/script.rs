@@ -7,6 +7,7 @@
 use banquet_sdk::{Exec, Identity};
 use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::shell::single_quote;
+use banquet_sdk_tools::shell::unlisted;
 use sha2::{Digest, Sha256};
 
 /// A shell line for the server, with the mark in its answer.
@@ -98,6 +99,14 @@ impl Script {
             input,
             on_terminal,
         }
+    }
+}
+
+/// `exec` in a shell below that of the [`Script`], whose marks must survive the command's `trap` or `exec >FILE`.
+pub(crate) fn in_own_shell(exec: &Exec) -> Exec {
+    Exec {
+        command: format!("/bin/sh -c '{}' sh", unlisted::RUN),
+        ..unlisted::exec(exec)
     }
 }
 

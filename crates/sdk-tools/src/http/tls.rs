@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::{Error, ErrorKind, PortStream, Result};
+use futures::future::BoxFuture;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
@@ -39,16 +40,37 @@ impl Tls {
         error.message.contains(INCOMPATIBLE)
     }
 
+    /// Reads the files now, so that the first connection does not wait for them or fail because of them.
+    pub fn preload(&self) -> Result<()> {
+        self.config().map(drop)
+    }
+
+    fn config(&self) -> Result<Arc<ClientConfig>> {
+        self.loaded
+            .get_or_init(|| self.load().map(Arc::new))
+            .clone()
+    }
+
+    /// Starts TLS with the server `host` on `stream`. A certificate that is not trusted is an error of
+    /// the configuration.
+    pub fn encrypt<'a>(
+        &'a self,
+        host: &'a str,
+        stream: Box<dyn PortStream>,
+    ) -> BoxFuture<'a, Result<Box<dyn PortStream>>> {
+        Box::pin(async move {
+            let (stream, _certificate) = self.connect(host, stream).await?;
+            Ok(stream)
+        })
+    }
+
     /// The encrypted stream, and the certificate of the server.
     pub(super) async fn connect(
         &self,
         host: &str,
         stream: Box<dyn PortStream>,
     ) -> Result<(Box<dyn PortStream>, Option<Vec<u8>>)> {
-        let config = self
-            .loaded
-            .get_or_init(|| self.load().map(Arc::new))
-            .clone()?;
+        let config = self.config()?;
         let name = ServerName::try_from(host.to_owned()).map_err(wrong)?;
         let stream = TlsConnector::from(config)
             .connect(name, stream)

@@ -20,6 +20,7 @@ pub use start::{Bond, PATH_PREFIX, Started, path, spawn, start};
 use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
 use crate::os;
+use crate::shell::unlisted;
 pub(crate) use output::Progress;
 use output::{left_behind, pump};
 
@@ -34,11 +35,22 @@ pub fn shell(prefix: &[String], line: &str) -> Command {
     os::shell(prefix, line)
 }
 
+/// As [`shell`], for a user's code, which must not find itself in the list of processes.
+pub fn unlisted_shell(prefix: &[String], line: &str) -> Command {
+    // A prefix may drop variables.
+    if os::IS_WINDOWS || (!prefix.is_empty() && !unlisted::reads_process_list(line)) {
+        return shell(prefix, line);
+    }
+    let mut command = shell(prefix, unlisted::RUN);
+    command.env(unlisted::VARIABLE, line);
+    command
+}
+
 /// A command of the user's for the workstation's shell: behind [`Context::local_prefix`], in the
 /// configuration's directory, with [`Context::environment`]. The caller may change both, then hands
 /// it to [`run`].
 pub fn local_command(cx: &Context, line: &str) -> Command {
-    let mut command = shell(&cx.local_prefix, line);
+    let mut command = unlisted_shell(&cx.local_prefix, line);
     command.current_dir(&cx.root).envs(&cx.environment);
     command
 }
@@ -129,7 +141,15 @@ pub(crate) async fn finish(
 
 /// Without quotes, which would keep a secret from being recognised.
 fn words_of(command: &Command) -> String {
-    let words = command.as_std().get_args();
+    let code = command
+        .as_std()
+        .get_envs()
+        .find(|(name, _)| *name == unlisted::VARIABLE)
+        .and_then(|(_, value)| value);
+    let words = command.as_std().get_args().map(|word| match code {
+        Some(code) if word == unlisted::RUN => code,
+        _ => word,
+    });
     words.fold(name_of(command), |line, word| {
         format!("{line} {}", word.display())
     })

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::pipe_parts::PipeParts;
+
 /// Stands in [`Word::value`] for a variable or for the output of a command.
 pub const EXPANSION: char = '\0';
 
@@ -53,6 +55,8 @@ pub struct Parsed {
     /// The words and operators in order, without redirections, patterns of `case`, and the commands
     /// that are substituted into words.
     pub tokens: Vec<Range<usize>>,
+    /// The commands before a `|`, with their redirections.
+    pub pipe_writers: Vec<Range<usize>>,
 }
 
 pub fn parse(code: &[u8]) -> Parsed {
@@ -113,6 +117,7 @@ impl Lexer<'_> {
         }
         self.depth += 1;
         let (mut command, mut in_pattern) = (Command::default(), false);
+        let mut parts = PipeParts::default();
         while let Some(byte) = self.peek() {
             let (start, token_count) = (self.at, self.parsed.tokens.len());
             match byte {
@@ -129,10 +134,12 @@ impl Lexer<'_> {
                     break;
                 }
                 b'(' if self.eat("((") => {
+                    parts.begin(start);
                     self.skip_brackets(b'(', b')', 2);
                     self.parsed.tokens.push(start..self.at);
                 }
                 b'<' | b'>' => {
+                    parts.begin(start);
                     self.read_redirection(&mut command, end);
                     self.parsed.tokens.truncate(token_count);
                 }
@@ -146,10 +153,11 @@ impl Lexer<'_> {
                     if !self.code[start..].starts_with(b"&>") {
                         self.parsed.tokens.push(start..self.at);
                     }
+                    self.end_pipe_part(&mut parts, start);
                     self.finish(std::mem::take(&mut command));
                     match byte {
                         b'\n' => self.skip_here_documents(),
-                        b'(' => self.read_list(Some(b')')),
+                        b'(' => self.read_parentheses(&mut parts, start),
                         _ => {}
                     }
                 }
@@ -159,7 +167,11 @@ impl Lexer<'_> {
                         && word.value.bytes().all(|it| it.is_ascii_digit());
                     self.parsed.tokens.truncate(token_count);
                     if !is_descriptor && (!in_pattern || word.value == "esac") {
+                        parts.add_word(&self.code[start..self.at], start);
                         self.parsed.tokens.push(start..self.at);
+                    }
+                    if is_descriptor {
+                        parts.begin(start);
                     }
                     if in_pattern {
                         in_pattern = word.value != "esac";
@@ -167,6 +179,7 @@ impl Lexer<'_> {
                         && matches!(&command.words[..], [.., case, _] if case.value == "case")
                     {
                         in_pattern = true;
+                        parts.end();
                         command = Command::default();
                     } else if !is_descriptor {
                         command.words.push(word);
@@ -176,6 +189,28 @@ impl Lexer<'_> {
         }
         self.finish(command);
         self.depth -= 1;
+    }
+
+    /// Takes the operator that was just read from `start`.
+    fn end_pipe_part(&mut self, parts: &mut PipeParts, start: usize) {
+        let rest = &self.code[start..];
+        if rest.starts_with(b"(") || rest.starts_with(b"&>") {
+            return;
+        }
+        let is_pipe = &self.code[start..self.at] == b"|";
+        if let Some(first) = parts.end()
+            && is_pipe
+        {
+            self.parsed.pipe_writers.push(first..start);
+        }
+    }
+
+    fn read_parentheses(&mut self, parts: &mut PipeParts, start: usize) {
+        let count = self.parsed.pipe_writers.len();
+        self.read_list(Some(b')'));
+        if !parts.add_parenthesis(start) {
+            self.parsed.pipe_writers.truncate(count);
+        }
     }
 
     fn finish(&mut self, command: Command) {

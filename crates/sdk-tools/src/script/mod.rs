@@ -4,6 +4,7 @@
 //! sets nothing. The kitchen runs a clean copy, or refuses the script by name. It never changes the
 //! user's file.
 
+mod broken_pipes;
 mod clean;
 mod host;
 mod lexer;
@@ -11,11 +12,13 @@ mod local;
 mod member;
 mod negation;
 mod outline;
+mod pipe_parts;
 mod sites;
 #[cfg(all(test, unix))]
 mod tests;
 mod upload;
 
+pub(crate) use broken_pipes::allow_broken_pipes;
 pub use clean::clean_user_data;
 pub use host::{Host, local_command, local_program};
 pub use negation::find_ignored_negation;

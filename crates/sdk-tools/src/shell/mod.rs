@@ -1,9 +1,13 @@
 //! The small commands that the kitchen and its plugins need on every machine, in both shells.
 
-use banquet_sdk::{Environment, Exec, Shell};
+mod gate;
+pub mod unlisted;
+
+use banquet_sdk::{Exec, Shell};
 use serde_json::json;
 use shell_words::quote;
 
+pub use self::gate::{GATE_VARIABLE, stop_locally_on_error_in_gate, stop_on_error_in_gate};
 use crate::powershell;
 
 /// `text` as one word of a POSIX shell, always in single quotes. Without them, bash would expand
@@ -166,39 +170,6 @@ fn on_paths(shell: Shell, posix: &str, each: &str, paths: &[String]) -> Exec {
             powershell::script(&text, &json!({"paths": paths}))
         }
     })
-}
-
-/// The variable that is `1` in all commands and plugins during `kitchen test --gate`.
-pub const GATE_VARIABLE: &str = "KITCHEN_GATE";
-
-/// The user's `command`, changed so that it ends at the first failure if `environment` is that of a
-/// gate.
-pub fn stop_on_error_in_gate(command: &str, shell: Shell, environment: &Environment) -> String {
-    match shell {
-        _ if environment.get(GATE_VARIABLE) != Some("1") => command.to_owned(),
-        Shell::Posix if !command.replace("||", "").contains('|') => format!("set -e; {command}"),
-        // Dash has no `pipefail` before 0.5.13. With these options, bash reads a command as dash does.
-        Shell::Posix => format!(
-            "set -- {}; if (set -o pipefail) 2>/dev/null; then set -o pipefail; \
-             elif command -v bash >/dev/null; then exec bash --posix -O xpg_echo -eo pipefail -c \"$1\" sh; fi; \
-             set -e; eval \"shift; $1\"",
-            Shell::Posix.join([command])
-        ),
-        Shell::PowerShell => {
-            format!(
-                "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = $true; {command}"
-            )
-        }
-    }
-}
-
-/// Applies [`stop_on_error_in_gate`] to a command for the workstation's shell. `cmd.exe` has no such
-/// mode, and runs only one line.
-pub fn stop_locally_on_error_in_gate(command: &str, environment: &Environment) -> String {
-    if crate::os::IS_WINDOWS {
-        return command.to_owned();
-    }
-    stop_on_error_in_gate(command, Shell::Posix, environment)
 }
 
 #[cfg(test)]

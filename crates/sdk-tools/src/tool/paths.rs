@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Finding, Result};
 
+use crate::lookup::BASE_SUITE_VARIABLE;
 use crate::os;
 
 /// Test Kitchen's order (configurable.rb, `calculate_path`): the suite's tests, all tests, the
@@ -16,10 +17,11 @@ pub fn lookup(
     name: &str,
     found: fn(&Path) -> bool,
 ) -> Option<PathBuf> {
-    let suite = cx.test_dir.join(&cx.identity.suite);
-    tool.map(|tool| suite.join(tool))
-        .into_iter()
-        .chain([suite.clone(), cx.test_dir.clone(), cx.root.clone()])
+    std::iter::once(cx.identity.suite.as_str())
+        .chain(cx.environment.get(BASE_SUITE_VARIABLE))
+        .map(|suite| cx.test_dir.join(suite))
+        .flat_map(|suite| tool.map(|tool| suite.join(tool)).into_iter().chain([suite]))
+        .chain([cx.test_dir.clone(), cx.root.clone()])
         .map(|directory| directory.join(name))
         .find(|path| found(path))
 }

@@ -3,6 +3,8 @@
 use banquet_sdk::Shell;
 use shell_words::quote;
 
+use crate::shell::unlisted;
+
 /// Becomes root, unless it is root already and nobody asked for a sudo of his own.
 #[derive(Clone, Debug)]
 pub enum Sudo {
@@ -41,6 +43,11 @@ impl Sudo {
 pub fn prefixed(shell: Shell, prefix: Option<&str>, code: String) -> String {
     match prefix.map(str::trim).filter(|prefix| !prefix.is_empty()) {
         Some(prefix) if shell == Shell::PowerShell => format!("{prefix}\n{code}"),
+        // The code cannot be in an argument, and a prefix such as `sudo` drops variables.
+        Some(prefix) if unlisted::reads_process_list(&code) => format!(
+            r#"printf %s {} | {{ {prefix} sh -c 'set -- "$(cat)"; eval "shift; ${{1:?}}"'; }}"#,
+            quote(&code)
+        ),
         Some(prefix) => format!("{prefix} sh -c {}", quote(&code)),
         None => code,
     }

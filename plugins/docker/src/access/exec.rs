@@ -11,6 +11,7 @@ use std::time::Duration;
 use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin, Stream};
 use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::process;
+use banquet_sdk_tools::shell::unlisted;
 use bollard::container::LogOutput;
 use bollard::exec::{CreateExecOptions, StartExecOptions, StartExecResults};
 use futures::{StreamExt, TryStreamExt, future};
@@ -20,9 +21,12 @@ use tokio_util::io::StreamReader;
 use crate::engine::client::{ASK_AGAIN, Engine};
 use crate::engine::errors::{Cause, cause};
 
+/// Runs the wrapper from a variable, so that `pgrep -f` finds none of its words. Faults recognise the
+/// kitchen's shells by `exec 3<&0`.
+const START: &str = r#"exec 3<&0 </dev/null; eval "unset BANQUET_WRAPPER; $BANQUET_WRAPPER""#;
+
 /// Runs `$2` in the shell `$3`, with the first `$1` bytes of the standard input, behind [`WATCH`].
 const WRAPPER: &str = r#"
-exec 3<&0 </dev/null
 if [ "$1" = 0 ]; then
     watch kill -0 $$ &
     "$3" -c "$2" 3<&-
@@ -241,10 +245,11 @@ pub async fn run(
     exec: &Exec,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
+    let exec = &unlisted::exec(exec).var("BANQUET_WRAPPER", [WATCH, WRAPPER].concat());
     let words = [
         "sh",
         "-c",
-        &[WATCH, WRAPPER].concat(),
+        START,
         "sh",
         &input_bytes(exec).len().to_string(),
         &exec.command,
@@ -261,6 +266,7 @@ pub async fn start_piped(
     place: Place,
     exec: &Exec,
 ) -> Result<Box<dyn PortStream>> {
+    let exec = &unlisted::exec(exec);
     let shell = place.login_shell.as_deref().unwrap_or("sh");
     let command = [shell, "-c", &exec.command].map(String::from).to_vec();
     let running = Running::start(engine, container, command, place.for_command(exec)).await?;

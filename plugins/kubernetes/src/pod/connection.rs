@@ -12,6 +12,7 @@ use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::container::archive::{self, PACK, UNPACK};
 use banquet_sdk_tools::process::{Collect, LineWriter};
 use banquet_sdk_tools::shell::single_quote;
+use banquet_sdk_tools::shell::unlisted;
 use tokio::io::{AsyncRead, AsyncWriteExt, empty};
 
 use super::exec::{Event, OFF, PAUSED, Running};
@@ -132,7 +133,7 @@ impl Connection for ToPod {
             Stdin::Empty => &[],
             Stdin::Bytes(bytes) => bytes,
         };
-        let code = supervised(&command(exec)?, input.len() as u64);
+        let code = supervised(&command(&unlisted::exec(exec))?, input.len() as u64);
         self.run(&code, input, output).await
     }
 

@@ -101,7 +101,11 @@ fn connect(boot: &Boot, outside: &Netlink, own: BorrowedFd<'_>) -> Result<()> {
         Some(gateway) => inside
             .add_default_route(gateway)
             .doing("set the way to the world"),
-        None => Ok(()),
+        None => {
+            // Ansible takes `default_ipv4` from it. A kernel without policy routing only lacks that fact.
+            let _ = inside.add_nominal_route(Ipv4Addr::new(a, b, 0, 1));
+            Ok(())
+        }
     }
 }
 

@@ -17,6 +17,13 @@ pub struct Netlink(OwnedFd);
 
 const NEW: u16 = CREATE | EXCLUSIVE;
 const VETH_INFO_PEER: u16 = 1;
+// From linux/fib_rules.h.
+const FIB_RULE_INVERT: u32 = 2;
+const FR_ACT_UNREACHABLE: u8 = 7;
+const FRA_PRIORITY: u16 = 6;
+const FRA_IP_PROTO: u16 = 22;
+const FRA_DPORT_RANGE: u16 = 24;
+const MAIN_TABLE_PRIORITY: u32 = 32766;
 /// Index of the loopback link in every network namespace.
 pub const LOOPBACK: u32 = 1;
 
@@ -99,8 +106,33 @@ impl Netlink {
 
     /// Sends all that has no better way to `gateway`.
     pub fn add_default_route(&self, gateway: Ipv4Addr) -> io::Result<()> {
+        self.add_default_route_to(libc::RT_TABLE_MAIN, gateway)
+    }
+
+    /// Adds a default route that only `ip route get` finds, which asks for UDP without a port. Real
+    /// packets still get "Network is unreachable", and the main table stays free for the user's routes.
+    pub fn add_nominal_route(&self, gateway: Ipv4Addr) -> io::Result<()> {
+        let udp = attribute(FRA_IP_PROTO, &[libc::IPPROTO_UDP as u8]);
+        self.add_unreachable_rule(FIB_RULE_INVERT, &udp)?;
+        let ports = [1, u16::MAX - 1].map(u16::to_ne_bytes).concat();
+        self.add_unreachable_rule(0, &attribute(FRA_DPORT_RANGE, &ports))?;
+        self.add_default_route_to(libc::RT_TABLE_DEFAULT, gateway)
+    }
+
+    /// The rule comes after the main table, and before the table `default`.
+    fn add_unreachable_rule(&self, flags: u32, selector: &[u8]) -> io::Result<()> {
         let body: [&[u8]; 4] = [
-            &[libc::AF_INET as u8, 0, 0, 0, libc::RT_TABLE_MAIN],
+            &[libc::AF_INET as u8, 0, 0, 0, 0, 0, 0, FR_ACT_UNREACHABLE],
+            &flags.to_ne_bytes(),
+            &attribute(FRA_PRIORITY, &MAIN_TABLE_PRIORITY.to_ne_bytes()),
+            selector,
+        ];
+        self.request(libc::RTM_NEWRULE, CREATE, &body)
+    }
+
+    fn add_default_route_to(&self, table: u8, gateway: Ipv4Addr) -> io::Result<()> {
+        let body: [&[u8]; 4] = [
+            &[libc::AF_INET as u8, 0, 0, 0, table],
             &[
                 libc::RTPROT_STATIC,
                 libc::RT_SCOPE_UNIVERSE,

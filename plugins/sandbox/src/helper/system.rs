@@ -63,7 +63,21 @@ pub fn mount(root: &Root, proc: OwnedFd, own_users: bool) -> Result<()> {
     let lock = directory(&run, "lock").doing("make /run/lock")?;
     inside::set_mode(lock, 0o1777).doing("set the mode of /run/lock")?;
     mounts::attach(run, root.dir("run")?).doing("mount /run")?;
-    mount_devices(&root.dir("dev")?)
+    mount_devices(&root.dir("dev")?, own_users.then_some(&proc))?;
+    hide_labels(&proc)
+}
+
+/// The arguments of process 1 have the names of the suite and the cluster, which `pgrep -f` would find.
+fn hide_labels(proc: &OwnedFd) -> Result<()> {
+    let target = openat(
+        proc,
+        "1/cmdline",
+        OFlags::PATH | OFlags::CLOEXEC,
+        Mode::empty(),
+    )
+    .doing("open /proc/1/cmdline")?;
+    let null = mounts::copy(CWD, &format!("{HOST}/dev/null"), false).doing("share /dev/null")?;
+    mounts::attach(null, target).doing("hide /proc/1/cmdline")
 }
 
 /// The workstation's own, where the kernel forbids a new one because parts of it are covered, as
@@ -102,7 +116,9 @@ fn protect_kernel(proc: &OwnedFd) -> Result<()> {
     Ok(())
 }
 
-fn mount_devices(place: &OwnedFd) -> Result<()> {
+/// A nested container can mount a new `/proc` only if one exists in which nothing is covered. So a copy
+/// of `spare_proc` is kept, out of sight below `/dev/pts`.
+fn mount_devices(place: &OwnedFd, spare_proc: Option<&OwnedFd>) -> Result<()> {
     let flags = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let dev = mounts::new("tmpfs", &[("mode", "0755")], flags).doing("mount /dev")?;
     for (name, target) in [
@@ -123,6 +139,11 @@ fn mount_devices(place: &OwnedFd) -> Result<()> {
             .doing(format_args!("share /dev/{name}"))?;
     }
     let pts = directory(&dev, "pts").doing("make /dev/pts")?;
+    if let Some(proc) = spare_proc {
+        let copy = mounts::copy(proc, ".", false).doing("copy /proc")?;
+        let target = directory(&pts, "proc").doing("make a place for the copy of /proc")?;
+        mounts::attach(copy, target).doing("mount the copy of /proc")?;
+    }
     let shm = directory(&dev, "shm").doing("make /dev/shm")?;
     let options = [
         ("gid", "5"),

@@ -15,6 +15,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
 use banquet_sdk_tools::process::LineWriter;
+use banquet_sdk_tools::shell::unlisted;
 use banquet_sdk_tools::tasks::spawn_blocking;
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
@@ -99,6 +100,7 @@ impl Sandbox {
     }
 
     async fn run(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
+        let exec = &unlisted::exec(exec);
         let bytes = match &exec.stdin {
             Stdin::Empty => None,
             Stdin::Bytes(bytes) => Some(bytes),

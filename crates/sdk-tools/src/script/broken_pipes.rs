@@ -1,0 +1,73 @@
+//! Keeps `pipefail` from blaming a writer whose reader has seen enough, as in `… | grep -q`.
+
+use super::lexer::{self, Command};
+
+/// Begins a subshell that turns the exit code of SIGPIPE into 0.
+const OPEN: &str = " ( trap '[ $? != 141 ] || exit 0' EXIT; ( ";
+/// As [`OPEN`], and restores the `$?` that `trap` resets.
+const OPEN_WITH_STATUS: &str =
+    " ( banquet_status=$?; trap '[ $? != 141 ] || exit 0' EXIT; ( (exit $banquet_status) && :; ";
+
+/// `code` with each writer of a pipe in a subshell that succeeds if the pipe breaks. Lines keep their
+/// numbers.
+pub(crate) fn allow_broken_pipes(code: &str) -> String {
+    // The author has chosen how pipes fail.
+    if code.contains("pipefail") || code.contains("PIPESTATUS") {
+        return code.to_owned();
+    }
+    let parsed = lexer::parse(code.as_bytes());
+    // curl and Python catch SIGPIPE, and exit with a code of their own. A `cat` behind them dies of it.
+    let needs_witness = parsed.commands.iter().any(stops_reading_early)
+        && !parsed.commands.iter().any(watches_its_reader);
+    let close = if needs_witness {
+        " ) | cat ) "
+    } else {
+        " ) ) "
+    };
+    let mut insertions = Vec::new();
+    for writer in &parsed.pipe_writers {
+        let text = &code[writer.clone()];
+        // A further subshell would not know the jobs and traps of the script.
+        if matches!(text.split_whitespace().next(), Some("jobs" | "trap")) {
+            continue;
+        }
+        let reads_status = text.contains("$?") || text.contains("${?}");
+        let open = if reads_status { OPEN_WITH_STATUS } else { OPEN };
+        insertions.push((writer.start, open));
+        insertions.push((writer.end, close));
+    }
+    insertions.sort_by_key(|(offset, _)| *offset);
+    let mut changed = code.to_owned();
+    for (offset, text) in insertions.iter().rev() {
+        changed.insert_str(*offset, text);
+    }
+    changed
+}
+
+fn stops_reading_early(command: &Command) -> bool {
+    runs(command, &["head"])
+        || (runs(command, &["grep", "egrep", "fgrep"]) && has_option(command, &['q', 'm', 'l']))
+}
+
+/// These end as soon as their reader does. Behind a `cat`, they would wait for the next line.
+fn watches_its_reader(command: &Command) -> bool {
+    runs(command, &["tail", "journalctl"]) && has_option(command, &['f', 'F'])
+}
+
+/// The words of `command`, also those of quoted code such as that of `sh -c`.
+fn words(command: &Command) -> impl Iterator<Item = &str> {
+    command
+        .words
+        .iter()
+        .flat_map(|word| word.value.split_whitespace())
+}
+
+fn runs(command: &Command, programs: &[&str]) -> bool {
+    words(command)
+        .filter_map(|word| word.rsplit('/').next())
+        .any(|name| programs.contains(&name))
+}
+
+fn has_option(command: &Command, letters: &[char]) -> bool {
+    words(command).any(|word| word.starts_with('-') && word.contains(letters))
+}
