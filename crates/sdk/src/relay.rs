@@ -1,9 +1,10 @@
 //! Requests from a network that the workstation cannot enter by itself.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
-use crate::{Result, async_trait};
+use crate::{Error, PortStream, Result, async_trait};
 
 /// The place from which a [`Relay`] connects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,4 +46,16 @@ pub trait Relay: Send + Sync {
         request: &[u8],
         timeout: Duration,
     ) -> Result<Exchange>;
+
+    /// Connects to `target` within `timeout`, for a protocol with several rounds such as TLS.
+    ///
+    /// The outer error means that the relay itself failed, or does not offer this.
+    async fn open_stream(
+        self: Arc<Self>,
+        _target: SocketAddr,
+        _timeout: Duration,
+    ) -> Result<std::result::Result<Box<dyn PortStream>, ExchangeFailure>> {
+        Err(Error::unsupported("this driver cannot relay https")
+            .hint("Send the request with a command on a member, such as curl."))
+    }
 }

@@ -336,6 +336,17 @@ impl Session {
 
 #[async_trait]
 impl Relay for Session {
+    async fn open_stream(
+        self: Arc<Self>,
+        target: SocketAddr,
+        timeout: Duration,
+    ) -> Result<std::result::Result<Box<dyn PortStream>, ExchangeFailure>> {
+        Ok(self
+            .connect(target, timeout)
+            .await?
+            .map_err(ExchangeFailure::Connect))
+    }
+
     async fn exchange(
         &self,
         target: SocketAddr,
