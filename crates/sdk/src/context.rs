@@ -252,6 +252,12 @@ impl Context {
         Some(self.kitchen_dir.join("clusters").join(cluster))
     }
 
+    /// A directory for what a plugin has learnt about the machine of `instance`, a member of the
+    /// cluster. It is removed with that machine; not made yet. None outside of a cluster.
+    pub fn member_cache_dir(&self, instance: &str) -> Option<PathBuf> {
+        Some(self.cluster_dir()?.join("cache").join(instance))
+    }
+
     /// Says what the plugin is doing.
     pub async fn note(&self, text: impl Into<String>) {
         self.output.note(text.into()).await;

@@ -11,7 +11,7 @@ use crate::peers::LONGEST_VARIABLE;
 /// Stores a state so that it survives a crash. The store of the kitchen writes
 /// `.kitchen/<instance>.yml`.
 pub trait StateStore: Send + Sync {
-    /// Returns once the whole of `values` is on disk.
+    /// Returns once `values` is on disk. The kitchen's store keeps the keys that others have changed meanwhile.
     fn save(&self, values: &Map<String, Value>) -> Result<()>;
 }
 

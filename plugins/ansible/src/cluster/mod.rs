@@ -1,12 +1,13 @@
 //! The provisioner and the verifier `ansible`: one `ansible-playbook` on the workstation for all
 //! members of a step.
 //!
-//! `run` starts Ansible with two plugins of ours. `connection.py` sends each command to `bridge`,
+//! `run` starts Ansible with three plugins of ours. `connection.py` sends each command to `bridge`,
 //! which runs it through the member's transport. `callback.py` writes a report, from which `report`
-//! takes the result of each member.
+//! takes the result of each member. `hosts.py` adds groups, and the facts that `facts` has kept.
 
 mod agent;
 mod bridge;
+mod facts;
 mod inventory;
 mod report;
 mod run;

@@ -13,10 +13,10 @@ use banquet_sdk_tools::tool::{self, Stage, Tail, Watch};
 use serde_json::{Map, Value, json};
 
 use super::bridge::Bridge;
-use super::inventory;
 use super::report::Report;
 use super::search_paths::{CALLBACKS, CONNECTIONS, ROLES, UserConfig};
 use super::settings::{INSTALL_HINT, Purpose, Settings};
+use super::{facts, inventory};
 
 /// The longest name of a socket: that of a connection that ssh keeps open for Ansible.
 const SOCKET_NAME_BYTES: usize = 32;
@@ -116,6 +116,7 @@ impl Run<'_> {
             .await;
         std::fs::remove_file(&socket).ok();
         crate::workstation::close_ssh_connections(cx, sockets.path()).await;
+        facts::save(cx, stage.path())?;
 
         Ok(Arc::new(Report {
             playbook: shown(&self.playbook, &cx.root),
@@ -151,6 +152,8 @@ impl Run<'_> {
         stage.write("limit", self.suites().join("\n") + "\nlocalhost\n")?;
         stage.write("connections/kitchen.py", include_str!("connection.py"))?;
         stage.write("callbacks/kitchen_report.py", include_str!("callback.py"))?;
+        stage.write("callbacks/kitchen_hosts.py", include_str!("hosts.py"))?;
+        facts::restore(cx, stage)?;
         stage.directory("local")
     }
 
@@ -181,6 +184,7 @@ impl Run<'_> {
         let mut variables = BTreeMap::from([
             ("PYTHONUNBUFFERED".to_owned(), "1".to_owned()),
             ("KITCHEN_ANSIBLE_REPORT".into(), in_stage("report.json")),
+            ("KITCHEN_ANSIBLE_FACTS".into(), in_stage(facts::DIRECTORY)),
             // Modules are assembled there with their arguments, which can be secrets.
             ("ANSIBLE_LOCAL_TEMP".into(), in_stage("local")),
         ]);
