@@ -93,7 +93,7 @@ impl Settings {
     fn variant(&self, cx: &Context) -> Result<&Variant> {
         self.projects.get(&cx.identity.platform).ok_or_else(|| {
             Error::config("/name", "the driver `compose` is not named directly").hint(
-                "Write `compose: compose.yaml` at the top of the file. Its services become suites.",
+                "Remove this `driver`, and write `compose: compose.yaml` at the top of the file. Its services become suites.",
             )
         })
     }

@@ -9,7 +9,7 @@ use bollard::query_parameters::LogsOptionsBuilder;
 use futures::StreamExt;
 
 use crate::config::spec::Spec;
-use crate::containers::{container, find};
+use crate::containers::{container, find, old_systemd};
 use crate::engine::client::{ASK_AGAIN, Engine};
 
 /// Longest wait where the section says nothing.
@@ -40,8 +40,15 @@ pub async fn wait(
     connecting: impl Future<Output = Result<Box<dyn Connection>>>,
 ) -> Result<()> {
     let limit = spec.boot_timeout.map_or(LIMIT, Duration::from_secs);
+    let connection = connecting.await;
+    let finding =
+        old_systemd::find_conflict(engine, &cx.identity.platform, connection.as_deref().ok());
+    let conflict = tokio::time::timeout(limit, finding).await.ok().flatten();
+    if let Some(conflict) = &conflict {
+        cx.note(format!("warning: {conflict}")).await;
+    }
     let booting = async {
-        let connection = connecting.await?;
+        let connection = connection?;
         if spec.keys.systemd {
             wait_for_start(cx, &*connection, limit).await?;
         }
@@ -49,7 +56,7 @@ pub async fn wait(
     };
     let error = match booting.await {
         Err(error) if error.kind == ErrorKind::Machine => error,
-        result => return result,
+        result => return result.map_err(|error| error.with_hints(conflict.into_iter().collect())),
     };
     let ended = cx.poll("the exit", ASK_AGAIN, EXIT, || async {
         Ok(find::inspect(engine, id)
@@ -61,6 +68,9 @@ pub async fn wait(
     };
     let exit = describe_exit(engine, id, &found).await;
     let error = Error::machine(format!("boot the container: its first process {exit}"));
+    if let Some(conflict) = conflict {
+        return Err(error.hint(conflict));
+    }
     Err(error.hint(if spec.keys.systemd {
         "Check that the image has systemd, and that no key of the driver takes away what `systemd` sets."
     } else {
