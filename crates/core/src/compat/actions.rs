@@ -50,8 +50,8 @@ conversions! {
     approve::Approve { question } = [Action::Approve(question)];
     exec::Exec { command, environment, expect } + forbidden = [Action::Exec { command, environment, expect }];
     run::Run { command, cwd, environment } + reports = [Action::Run { command, cwd, environment }];
-    wait::Wait { condition, interval } + goal = [Action::Wait { condition, interval }];
-    heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];
+    wait::Wait { condition, interval } + added = [Action::Wait { condition, interval }];
+    heartbeat::HeartbeatStep { beat } + trust = [Action::Heartbeat(beat)];
     workload::WorkloadStep { workload } + added = [Action::Workload(workload)];
     heal::Heal = [Action::Heal];
     chaos::ChaosStep { chaos } = [Action::Chaos(chaos)];

@@ -73,7 +73,7 @@ fn keys_of_all<'a>(
                     Keys::Multisuite => Problem::error(message),
                     _ => Problem::warning(message),
                 };
-                problem.suggest(key, known.iter().copied())
+                problem.suggest_key(key, known.iter().copied())
             });
             problems.push(problem.clone().at(sources, entry.key, "nothing reads this"));
         }
@@ -166,7 +166,12 @@ fn sections(map: &Map, sources: &Sources, problems: &mut Problems) {
             problems.push(
                 Problem::error(message)
                     .at(sources, place_of(&entry.node, entry.key), "neither")
-                    .help(format!("Write `{key}: NAME`, or a map with a `name`.")),
+                    .help(match key {
+                        "lifecycle" => {
+                            "Write a map, such as `lifecycle: {post_create: [COMMAND]}`.".into()
+                        }
+                        _ => format!("Write `{key}: NAME`, or a map with a `name`."),
+                    }),
             );
             continue;
         }
@@ -214,7 +219,7 @@ pub fn unknown_keys(
                 Some(origin) => problem.at_origin(sources, origin, "nothing reads this"),
                 None => problem,
             };
-            Some(problem.suggest(key, known.iter().map(String::as_str)))
+            Some(problem.suggest_key(key, known.iter().map(String::as_str)))
         })
         .collect()
 }

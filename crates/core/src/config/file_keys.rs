@@ -148,7 +148,7 @@ const EXPLORE: &[Key] = keys! {
 pub(crate) const PROGRAM: &[Key] = keys! {
     /// Directory of the tests, relative to the project.
     test_base_path: Text, default "test/integration";
-    /// The least important messages to show: debug, info, warn, error, fatal.
+    /// Only `kitchen diagnose` shows it. `--log-level` chooses the messages.
     log_level: Text;
     /// Time limit for one attempt of each step that has no `timeout`.
     step_timeout: DURATION, default "no limit";
@@ -183,7 +183,7 @@ pub(crate) const SECTIONS: &[Key] = keys! {
 
 const HOOK: Type = Type::Named("HookSettings", &Type::OpenObject(HOOK_KEYS));
 
-const HOOK_KEYS: &[Key] = keys! {
+pub(super) const HOOK_KEYS: &[Key] = keys! {
     /// A command on the workstation.
     local: Text;
     /// A command on the instance.
@@ -216,6 +216,8 @@ pub(crate) const PLATFORM: &[Key] = keys! {
 pub(crate) const SUITE: &[Key] = keys! {
     /// Its name (`web`).
     name: Text, required;
+    /// The number of equal members: `web` with 2 is `web1` and `web2`, and means both in a step.
+    count: Count, default "one, without a number";
     /// Platforms on which it is an instance.
     includes: NAMES, default "all";
     /// Platforms on which it is not.
@@ -270,6 +272,8 @@ pub(crate) const CHEF_PATHS: &[Key] = keys! {
 pub(crate) const MULTISUITE: &[Key] = keys! {
     /// Its name; on a platform it is a cluster `NAME-PLATFORM`.
     name: Text, required;
+    /// Its members: suites, patterns (`web*`), roles or `all`. Several multisuites can have the same suite.
+    suites: NAMES, default "the suites that its steps name";
     /// A multisuite whose steps run first, on machines of this one: `NAME-SUITE-PLATFORM`.
     extends: Text;
     /// Platforms on which it is a cluster.

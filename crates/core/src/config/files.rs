@@ -140,9 +140,10 @@ fn missing(project: &Path, root: &Path) -> Problem {
             dir.display(),
             dir.display()
         )),
-        None => {
-            problem.help("Write a kitchen.yml, or name a directory that has one with `-C DIR`.")
-        }
+        None => problem.help(format!(
+            "Write one with `kitchen init {}`, or name a directory that has one with `-C DIR`.",
+            init_option(root)
+        )),
     }
 }
 
@@ -192,4 +193,12 @@ fn undecodable(path: &Path, root: &Path, invalid: InvalidText) -> Problem {
     Problem::error(message)
         .in_source(source, span, "here")
         .help(help)
+}
+
+fn init_option(root: &Path) -> &'static str {
+    if banquet_sdk_tools::compose::Project::default_files(root).is_empty() {
+        "--cluster"
+    } else {
+        "--compose"
+    }
 }

@@ -5,15 +5,19 @@ pub(crate) mod based_on;
 mod characters;
 mod check;
 mod compose;
+pub(crate) mod count;
 mod erb;
 mod excerpt;
 pub(crate) mod file_keys;
 mod files;
+mod generated;
+mod idle_keys;
 pub(crate) mod key;
 mod layers;
 mod legacy;
 mod loaded;
 mod merge;
+mod misplaced;
 mod near_names;
 pub(crate) mod node;
 mod options;
@@ -38,7 +42,7 @@ pub use problem::{Error, Problem, Problems, Severity};
 pub use report::Report;
 pub use source::{Place, Source, Sources, Span};
 pub use suggestion::nearest;
-pub(crate) use suggestion::resembles_any;
+pub(crate) use suggestion::{find_synonym, resembles_any};
 
 pub(crate) use check::{keys_of, named_item};
 pub use loaded::Config;
@@ -134,8 +138,9 @@ fn assembled(
         &layers.sources,
         problems,
     );
+    count::expand(&mut tree, &layers.sources, problems);
     based_on::append_steps(&mut tree);
-    Config {
+    let config = Config {
         root: options.root.clone(),
         files,
         sources: layers.sources,
@@ -148,5 +153,7 @@ fn assembled(
         tree,
         raw: layers.raw,
         environment: options.environment.clone(),
-    }
+    };
+    problems.list.extend(idle_keys::find(&config));
+    config
 }

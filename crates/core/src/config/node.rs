@@ -95,6 +95,14 @@ impl Node {
         }
     }
 
+    /// The items of a list. Null has none, and any other value is the only item.
+    pub(crate) fn one_or_many(&self) -> &[Self] {
+        if self.is_null() {
+            return &[];
+        }
+        self.as_list().unwrap_or(std::slice::from_ref(self))
+    }
+
     /// The string, where it is one.
     pub fn as_str(&self) -> Option<&str> {
         match &self.value {

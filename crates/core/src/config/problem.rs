@@ -10,8 +10,8 @@ use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanC
 pub use miette::Severity;
 
 use super::source::{Place, Source, Sources, Span};
-use super::suggestion::nearest;
-use super::{characters, excerpt};
+use super::suggestion::{find_synonym, nearest};
+use super::{characters, excerpt, misplaced};
 
 /// One thing that is wrong.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -42,6 +42,14 @@ impl Problem {
     pub fn warning(message: impl Into<String>) -> Self {
         Self {
             severity: Severity::Warning,
+            ..Self::error(message)
+        }
+    }
+
+    /// As [`Problem::warning`], but strict checks accept it, because they did in an earlier release.
+    pub(crate) fn advice(message: impl Into<String>) -> Self {
+        Self {
+            severity: Severity::Advice,
             ..Self::error(message)
         }
     }
@@ -105,6 +113,26 @@ impl Problem {
             Some(near) => self.help(format!("Did you mean `{near}`?")),
             None if known.is_empty() => self,
             None => self.help(format!("Known are: {}.", known.join(", "))),
+        }
+    }
+
+    /// As [`Problem::suggest`], for a key that may belong in another place of the file.
+    #[must_use]
+    pub(crate) fn suggest_key<'a>(
+        self,
+        wrong: &str,
+        known: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        let known: Vec<&str> = known.into_iter().collect();
+        let Some(hint) = misplaced::find_hint(wrong) else {
+            return self.suggest(wrong, known);
+        };
+        match nearest(wrong, known.iter().copied()) {
+            Some(_) if find_synonym(wrong, known.iter().copied()).is_some() => {
+                self.suggest(wrong, known)
+            }
+            Some(near) => self.help(format!("Did you mean `{near}`? If not: {hint}")),
+            None => self.help(hint),
         }
     }
 
@@ -246,7 +274,11 @@ impl Problems {
     /// The warnings, or all problems as an error where one of them is one, or `strict` and any is.
     pub fn finish(mut self, strict: bool) -> Result<Vec<Problem>, Error> {
         if strict {
-            for problem in &mut self.list {
+            for problem in self
+                .list
+                .iter_mut()
+                .filter(|problem| problem.severity == Severity::Warning)
+            {
                 problem.severity = Severity::Error;
             }
         }

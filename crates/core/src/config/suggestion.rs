@@ -28,6 +28,20 @@ const SYNONYMS: &[(&str, &[&str])] = &[
     ("pre", &["before"]),
     ("post", &["after"]),
     ("docker", &["podman"]),
+    ("testinfra", &["pytest"]),
+    (
+        "environment",
+        &["env", "env_vars", "env_variables", "variables", "vars"],
+    ),
+    ("extra_vars", &["vars", "variables"]),
+    ("env_vars", &["env", "environment", "env_variables"]),
+    ("suites", &["members", "hosts", "machines", "nodes"]),
+    ("count", &["replicas", "instances", "scale"]),
+    ("ready", &["healthcheck", "readiness"]),
+    ("max_unavailable", &["serial", "batch_size"]),
+    ("http", &["url", "https"]),
+    ("ca_file", &["ca", "cacert", "ca_cert"]),
+    ("insecure", &["skip_verify", "insecure_skip_verify"]),
 ];
 
 /// Parts that change the meaning of the word that they are added to.
@@ -75,7 +89,7 @@ pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
         .map(String::from)
         .or_else(|| Some(format!("{}{rest}", our_word_for(first)?)));
     let rank = |word: &str| match spelling_distance(wrong, word) {
-        _ if translated.as_deref() == Some(word) => Some(1),
+        _ if translated.as_deref() == Some(word) || is_synonym(wrong, word) => Some(1),
         // `wrong` is a word of its own, so only a slip of one letter can be another one.
         Some(2..) if synonym.is_some() => None,
         distance => distance.filter(|_| !is_opposite(wrong, word)),
@@ -84,6 +98,20 @@ pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
         .into_iter()
         .filter_map(|word| Some((rank(word)?, word)));
     ranked.min_by_key(|(rank, _)| *rank).map(|(_, word)| word)
+}
+
+/// The known word that other tools call `wrong`.
+pub(crate) fn find_synonym<'a>(
+    wrong: &str,
+    mut known: impl Iterator<Item = &'a str>,
+) -> Option<&'a str> {
+    known.find(|word| is_synonym(wrong, word))
+}
+
+fn is_synonym(wrong: &str, word: &str) -> bool {
+    SYNONYMS
+        .iter()
+        .any(|(ours, others)| *ours == word && others.contains(&wrong))
 }
 
 fn our_word_for(word: &str) -> Option<&'static str> {

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::status::Status;
 use crate::Session;
 use crate::matrix::{Cluster, Instance, Selection};
+use crate::state::made_with::Outdated;
 use crate::state::{self, ClusterRecord, Project, StateFile};
 
 /// It serialises as one list, with the clusters first.
@@ -19,6 +20,8 @@ use crate::state::{self, ClusterRecord, Project, StateFile};
 pub struct Listing {
     pub clusters: Vec<ClusterRow>,
     pub instances: Vec<InstanceRow>,
+    /// For people: the machines that were made with other settings, and how to renew them.
+    pub outdated: Vec<String>,
 }
 
 /// An instance, with the keys of Test Kitchen. Plugins have their [`class_name`].
@@ -121,6 +124,7 @@ struct Lister<'a> {
     /// Read with one scan of the directory, because most instances have no state.
     state_files: Result<BTreeMap<String, StateFile>, state::Error>,
     statuses: HashMap<String, Status>,
+    outdated: Outdated,
 }
 
 /// The listed values of an instance's state.
@@ -137,18 +141,20 @@ impl<'a> Lister<'a> {
             project,
             state_files: project.state_files(),
             statuses: HashMap::new(),
+            outdated: Outdated::default(),
         }
     }
 
-    fn list(&self, selection: &Selection) -> Listing {
+    fn list(mut self, selection: &Selection) -> Listing {
         let (clusters, instances) = (selection.clusters.iter(), selection.instances.iter());
         Listing {
             clusters: clusters.map(|it| self.cluster_row(it)).collect(),
             instances: instances.map(|it| self.instance_row(it)).collect(),
+            outdated: self.outdated.messages(),
         }
     }
 
-    fn instance_row(&self, instance: &Instance) -> InstanceRow {
+    fn instance_row(&mut self, instance: &Instance) -> InstanceRow {
         let (name, last) = (&instance.name, self.last_action(instance));
         InstanceRow {
             instance: name.clone(),
@@ -170,7 +176,7 @@ impl<'a> Lister<'a> {
         }
     }
 
-    fn cluster_row(&self, cluster: &Cluster) -> ClusterRow {
+    fn cluster_row(&mut self, cluster: &Cluster) -> ClusterRow {
         let mut row = ClusterRow {
             cluster: cluster.name.clone(),
             ..ClusterRow::default()
@@ -207,7 +213,7 @@ impl<'a> Lister<'a> {
         row
     }
 
-    fn last_action(&self, instance: &Instance) -> LastAction {
+    fn last_action(&mut self, instance: &Instance) -> LastAction {
         let unreadable = |error: &state::Error| LastAction {
             action: Some("unknown".into()),
             error: Some(error.to_string()),
@@ -220,6 +226,7 @@ impl<'a> Lister<'a> {
             Ok(Some(Err(error))) => return unreadable(&error),
             Err(error) => return unreadable(error),
         };
+        self.outdated.compare(instance, &state);
         let text = |key: &str| {
             let text = state.get(key).and_then(Value::as_str);
             text.filter(|it| !it.is_empty()).map(str::to_owned)

@@ -3,6 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use banquet_sdk::Section;
+
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
 use crate::matrix::actions::ACTIONS;
@@ -51,9 +53,33 @@ pub(super) fn unknown_keys(
         let (section, foreign) = (&plugin.section, plugin.section.foreign());
         let sources = &config.sources;
         let unknown = config::unknown_keys(&what, section, keys, foreign, sources, &mut reported);
-        found.extend(unknown);
+        let lacks_name = !plugin.named && kind != Kind::Transport && !unknown.is_empty();
+        match lacks_name
+            .then(|| suggest_name(registry, kind, section))
+            .flatten()
+        {
+            Some(hint) => found.extend(unknown.into_iter().map(|problem| problem.help(&hint))),
+            None => found.extend(unknown),
+        }
     }
     found
+}
+
+/// Names the plugins that know all keys of a section without a `name`.
+fn suggest_name(registry: &Registry, kind: Kind, section: &Section) -> Option<String> {
+    let mut names = registry.builtin_names(kind);
+    names.retain(|name| {
+        registry
+            .keys(kind, name)
+            .is_some_and(|known| section.values.keys().all(|key| known.contains(key)))
+    });
+    let kind = kind.key();
+    (!names.is_empty()).then(|| {
+        format!(
+            "The {kind} has no `name`. Add one that knows its keys: {}.",
+            names.join(", ")
+        )
+    })
 }
 
 /// Hooks that cannot run, keys of `lifecycle` that no action has, and filters of suites and hooks that

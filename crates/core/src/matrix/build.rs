@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use banquet_sdk_tools::os::file_name_key;
+use banquet_sdk_tools::{compose, text};
 
 use super::keeping::Keeping;
 use super::names::{filter, joined, name_span};
@@ -36,6 +37,12 @@ impl Matrix {
         let suites = items(&config.tree, "suites");
         let platforms = items(&config.tree, "platforms");
         kitchens_own(config, &mut problems);
+        if (suites.is_empty() || platforms.is_empty())
+            && let Some(problem) = compose_as_driver(config, plugins)
+        {
+            problems.push(problem);
+            return (Self::default(), problems);
+        }
         if let Err(problem) = size::check(config, &suites, &platforms) {
             problems.push(problem);
             return (Self::default(), problems);
@@ -93,13 +100,35 @@ fn kitchens_own(config: &Config, problems: &mut Problems) {
                          `kitchen: {test_base_path: DIRECTORY}` at the top. The tests of a suite are \
                          in a directory of its name below it."
                     }
-                    "log_level" => "Write `kitchen: {log_level: LEVEL}` at the top.",
+                    "log_level" => "Use `--log-level`, or the variable KITCHEN_LOG.",
                     "kitchen_root" => "It is the directory of the configuration. Remove it.",
                     _ => "Remove it; `--debug` shows more.",
                 }));
             }
         }
     }
+}
+
+/// The other errors would ask for suites and platforms, which the key `compose` makes itself.
+fn compose_as_driver(config: &Config, plugins: &dyn Plugins) -> Option<Problem> {
+    let driver = config.tree.get("driver")?;
+    let name = driver.node.get("name").unwrap_or(&driver.node).as_str()?;
+    if name != compose::NAME
+        || config.sections(name).next().is_some()
+        || plugins.is_replaced(Kind::Driver, name)
+    {
+        return None;
+    }
+    let files = ["file", "files"]
+        .into_iter()
+        .find_map(|key| driver.node.get(key));
+    let files = files.map_or_else(
+        || "compose.yaml".into(),
+        |files| text::unquoted(&files.to_json()),
+    );
+    Some(Problem::error("the driver `compose` is not named directly")
+        .at(&config.sources, driver.key, "here")
+        .help(format!("Replace `driver` by `compose: {files}`. Its services become suites, so the file needs no `suites` or `platforms`.")))
 }
 
 fn is_error(problem: &Problem) -> bool {
@@ -168,7 +197,7 @@ fn instance(
 
 /// The suite's own `roles`, and those that its run list gives it.
 fn roles(suite: &Node, run_list: &[Node]) -> Vec<String> {
-    let own = suite.get("roles").and_then(Node::as_list);
+    let own = suite.get("roles").map(Node::one_or_many);
     let own = own.unwrap_or_default().iter();
     let mut roles: Vec<String> = own
         .filter_map(|item| item.as_str().map(str::to_owned))

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::values::{ParseError, parse_duration};
 
 use super::duration;
-use crate::config::{Config, Problem, Problems, resembles_any};
+use crate::config::{Config, Problem, Problems};
 use crate::matrix::model::step::TimeLimit;
 use crate::matrix::values::fields::sentence;
 use crate::matrix::values::notation::{self, Quantity};
@@ -23,18 +23,6 @@ pub const LAST_WORD: Duration = Duration::from_millis(500);
 
 /// The limit of all steps; what is wrong with it is reported.
 pub fn of_steps(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
-    let section = config.tree.get("kitchen")?.node.as_map()?;
-    let keys = [OF_STEPS, OF_DESTROY, "gate"];
-    for (key, entry) in section
-        .iter()
-        .filter(|(key, _)| !keys.contains(&key.as_str()))
-    {
-        if resembles_any(key, keys) {
-            let problem = Problem::warning(format!("unknown key `{key}` of `kitchen`"));
-            let problem = problem.at(&config.sources, entry.key, "nothing reads this");
-            problems.push(problem.suggest(key, keys));
-        }
-    }
     limit(config, OF_STEPS, "no limit", problems)
 }
 

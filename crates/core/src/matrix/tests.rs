@@ -180,14 +180,6 @@ bad! {
     a_step_that_names_no_known_suite: "multisuites:\n- name: web\n  steps:\n  - converge wbe1\n";
     a_step_that_names_no_known_action: "multisuites:\n- name: web\n  steps:\n  - convrege web1\n";
     a_multisuite_with_no_steps: "multisuites:\n- name: web\n- name: other\n  steps: []\n";
-    a_suite_in_two_multisuites: "
-multisuites:
-- name: one
-  steps: [converge web1, verify web1]
-- name: two
-  steps:
-  - converge web1
-";
     a_multisuite_with_a_suites_name: "multisuites:\n- name: db\n  steps: [converge db]\n";
     both_names_of_the_key: "multisuites: []\nsupersuites: []\n";
     driver_keys_in_a_step: "

@@ -9,6 +9,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::Secrets;
 use banquet_sdk_tools::login::MULTISUITES_VARIABLE;
+use banquet_sdk_tools::lookup::BASE_SUITE_VARIABLE;
 use banquet_sdk_tools::shell::Commands;
 use tokio_util::sync::CancellationToken;
 
@@ -67,6 +68,12 @@ pub fn context(
         ("KITCHEN_PLATFORM_NAME", &instance.platform),
     ] {
         cx.environment.insert(name, value);
+    }
+    if let Some(base) = &instance.service.base_suite {
+        let number = instance.suite.strip_prefix(base).unwrap_or_default();
+        cx.environment.insert(BASE_SUITE_VARIABLE, base);
+        cx.environment
+            .insert("KITCHEN_SUITE_NUMBER", number.trim_start_matches('-'));
     }
     if instance.cluster.is_none() && instance.driver.section.has_multisuites() {
         cx.environment.insert(MULTISUITES_VARIABLE, "1");

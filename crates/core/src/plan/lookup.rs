@@ -53,6 +53,7 @@ impl Sought {
         for name in named
             .chain(multisuites.into_iter().flatten())
             .chain([&instance.suite])
+            .chain(&instance.service.base_suite)
         {
             if !alone && is_below(name) && !names.contains(name) {
                 names.push(name.clone());

@@ -19,6 +19,7 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod title;
+pub(crate) mod url;
 
 pub use crate::compat::{Strike, Suspect, schedule};
 pub(crate) use api::abilities::Abilities;

@@ -57,6 +57,11 @@ impl Planner<'_> {
                 && !subject.is_member()
                 && !options.gate
                 && options.reuse.unwrap_or(self.matrix.keeping.reuse);
+            task.omits_cluster = command == Command::Test
+                && subject.is_member()
+                && task.cluster.as_ref().is_some_and(|cluster| {
+                    subjects.iter().all(|other| other.name() != cluster.name)
+                });
             self.look_for_tests(&mut task);
             task.gaps = self.find_gaps(&task, command);
             task.command_facts = task

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::{Peers, Section};
 use serde_json::Value;
 
+use super::url::WrittenUrl;
 use crate::config::for_each_text;
 use crate::expression::{
     Endpoint, Names, Owner, Vocabulary, host_and_port, parse_port, read, read_setting,
@@ -213,11 +214,11 @@ impl<'a> Search<'a> {
 
     /// The member and the port of `http://HOST:PORT/PATH`, of which each part may be missing.
     fn url_target(&self, url: &str, own: Option<&Instance>) -> Option<MemberPort> {
-        let authority = url.trim_start_matches("http://").split('/').next()?;
-        let (host, port) = match authority.rsplit_once(':') {
-            Some((host, port)) => (host, parse_port(port)?),
-            None => (authority, 80),
-        };
+        let written = WrittenUrl::split(url);
+        let host = written.host;
+        let port = written
+            .port
+            .map_or(Some(written.default_port()), parse_port)?;
         let suite = match read(host, &Names::of(Some(self.cluster), own, true)).ok()? {
             Some(template) => {
                 let mut used = template.endpoints().iter();

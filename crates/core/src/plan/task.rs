@@ -95,6 +95,10 @@ pub struct Task {
     pub(crate) is_single_step: bool,
     /// Whether the faults that `kitchen step` has left in force stay in force.
     pub(crate) keeps_held_faults: bool,
+    /// Whether `verify` runs none of the checks that the cluster has.
+    pub(crate) omits_all_checks: bool,
+    /// Whether it tests a member, in a plan without its cluster.
+    pub(crate) omits_cluster: bool,
 }
 
 /// Something that a task does not run. Directories are as they are shown to the user.
@@ -164,6 +168,8 @@ impl Task {
             resumes: false,
             is_single_step: false,
             keeps_held_faults: false,
+            omits_all_checks: false,
+            omits_cluster: false,
         }
     }
 

@@ -8,6 +8,7 @@ mod format;
 mod held;
 mod impact;
 mod lock;
+pub(crate) mod made_with;
 mod maker;
 mod project;
 mod record;

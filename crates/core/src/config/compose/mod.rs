@@ -1,7 +1,6 @@
 //! The key `compose`. Its services become ordinary suites of the tree, so the rest of the
 //! configuration works with them as with any others.
 
-mod generated;
 mod key;
 mod suites;
 #[cfg(test)]
@@ -16,9 +15,9 @@ use banquet_sdk_tools::compose::{
 };
 use serde_json::json;
 
-use self::generated::insert;
 use self::variant::Variant;
 use super::check::items;
+use super::generated::insert;
 use super::node::{Map, Node};
 use super::problem::{Problem, Problems};
 use super::source::{Sources, Span};

@@ -5,9 +5,9 @@ use std::collections::HashSet;
 use banquet_sdk_tools::compose::{NAME, Service};
 use serde_json::json;
 
-use super::generated::{generated, insert};
 use super::variant::Variant;
 use crate::config::check::items;
+use crate::config::generated::{extend_list, generated, insert};
 use crate::config::merge::merged;
 use crate::config::node::{Entry, Map, Node, Value, named_map};
 use crate::config::problem::Problem;
@@ -84,6 +84,16 @@ struct Builder<'a> {
 impl Builder<'_> {
     fn suite(&self, service: &Service, member: &str) -> Result<Map, Problem> {
         let mut suite = self.written_entries(service, member)?;
+        if let Some(count) = suite.get("count") {
+            return Err(Problem::error(format!(
+                "Compose decides the number of containers of `{}`",
+                service.name
+            ))
+            .at(self.sources, count.key, "here")
+            .help(
+                "Remove `count`, and give the service `deploy: {replicas: N}` in the Compose file.",
+            ));
+        }
         let has_member = |it: &&Variant| it.outline.service_of(member).is_some();
         let variants: Vec<&Variant> = self.variants.iter().filter(has_member).collect();
         let projects = variants
@@ -98,7 +108,7 @@ impl Builder<'_> {
         let platforms = items(self.tree, "platforms").iter().filter_map(name_of);
         let others: Vec<_> = platforms.filter(|it| !projects.contains_key(*it)).collect();
         if !others.is_empty() {
-            self.extend_list(&mut suite, "excludes", &others);
+            extend_list(&mut suite, "excludes", &others, self.span);
         }
         for (key, value) in defaults.as_object().into_iter().flatten() {
             if !suite.contains_key(key) {
@@ -106,7 +116,7 @@ impl Builder<'_> {
             }
         }
         if member != service.name {
-            self.extend_list(&mut suite, "roles", &[&service.name]);
+            extend_list(&mut suite, "roles", &[&service.name], self.span);
         }
         let mut driver = json!({"name": NAME, "projects": projects});
         if !self.secrets.is_empty() {
@@ -139,21 +149,6 @@ impl Builder<'_> {
             }
         }
         Ok(suite)
-    }
-
-    fn extend_list(&self, suite: &mut Map, key: &str, names: &[&str]) {
-        let written = suite.get(key).map(|it| &it.node).filter(|it| !it.is_null());
-        let written = written.map(|it| it.as_list().unwrap_or(std::slice::from_ref(it)));
-        let mut list = written.unwrap_or_default().to_vec();
-        list.extend(names.iter().map(|name| generated(&json!(name), self.span)));
-        let (value, span) = (Value::List(list), self.span);
-        suite.insert(
-            key.into(),
-            Entry {
-                key: span,
-                node: Node { value, span },
-            },
-        );
     }
 
     fn shared_sections(&self, key: &str) -> impl Iterator<Item = &Node> {

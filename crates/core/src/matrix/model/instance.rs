@@ -37,6 +37,8 @@ pub struct Service {
     pub collects_always: bool,
     /// Whether `--mutate` leaves the member alone, because its suite has `mutate: false`.
     pub is_exempt_from_mutation: bool,
+    /// The name of the suite in the file, if `count` has numbered it.
+    pub(crate) base_suite: Option<String>,
 }
 
 /// One suite on one platform.

@@ -9,6 +9,7 @@ use banquet_sdk_tools::os::file_name_key;
 
 use super::copies::{common_members, joins_every_cluster, name_of_copy};
 use super::extends::inherited_steps;
+use super::membership::SuiteNames;
 use super::multisuite::Multisuite;
 use crate::config::{Problem, Problems, Sources, Span, section};
 use crate::matrix::model::cluster::{Cluster, Matrix};
@@ -19,22 +20,23 @@ use crate::matrix::sections::levels::Item;
 use crate::matrix::size::{MAX_INSTANCES, MAX_STEPS};
 use crate::matrix::steps::Cast;
 
-/// Adds the clusters to `matrix`, and replaces its instances by their members. In `multisuites`,
+/// Adds the clusters to `matrix`, and their members in place of the `originals`. In `multisuites`,
 /// parents come before their children.
-pub(in crate::matrix) fn add_clusters(
+pub(super) fn add_clusters(
     matrix: &mut Matrix,
     multisuites: &[Multisuite<'_>],
+    (originals, names): (&[Arc<Instance>], &SuiteNames<'_>),
     (suites, platforms): (&[Item<'_>], &[Item<'_>]),
     sources: &Sources,
     problems: &mut Problems,
 ) {
-    let originals = std::mem::take(&mut matrix.instances);
     let places = originals.iter().enumerate();
     let places = places.map(|(at, it)| ((it.suite.as_str(), it.platform.as_str()), at));
     let mut builder = Builder {
-        originals: &originals,
+        originals,
+        names,
         by_place: places.collect(),
-        common: common_members(&originals),
+        common: common_members(originals),
         suites: suites.iter().map(|suite| (suite.name, suite)).collect(),
         owned: HashMap::new(),
         copied: HashSet::new(),
@@ -130,6 +132,7 @@ impl std::fmt::Display for Owner<'_> {
 struct Builder<'a> {
     /// One instance for each suite and platform.
     originals: &'a [Arc<Instance>],
+    names: &'a SuiteNames<'a>,
     by_place: HashMap<(&'a str, &'a str), usize>,
     /// The members of every cluster, by platform.
     common: HashMap<&'a str, Vec<usize>>,
@@ -152,20 +155,14 @@ impl Builder<'_> {
         platform: &str,
         parent: Option<&Arc<Cluster>>,
     ) -> Option<Cluster> {
-        let mut named = Vec::new();
-        for step in &multisuite.steps {
-            step.suites(Some(platform), &mut named);
-        }
         let index_of = |suite: &str| self.by_place.get(&(suite, platform)).copied();
         let inherited = parent.iter().flat_map(|parent| &parent.members);
         let mut members: IndexSet<usize> = inherited.filter_map(|it| index_of(&it.suite)).collect();
         let mut absent = Vec::new();
-        for (suite, span) in named {
+        for (suite, span) in self.names.members(multisuite, platform) {
             match index_of(suite) {
                 Some(at) => drop(members.insert(at)),
-                None if self.suites.contains_key(suite) => absent.push((suite, span)),
-                // A pattern or a role: it means members, and makes none.
-                None => {}
+                None => absent.extend(span.map(|span| (suite, span))),
             }
         }
         members.extend(self.common.get(platform).into_iter().flatten());
@@ -197,7 +194,11 @@ impl Builder<'_> {
     fn member(&mut self, at: usize, multisuite: &Multisuite<'_>, cluster: &str) -> Arc<Instance> {
         let mut member = Instance::clone(&self.originals[at]);
         member.cluster = Some(cluster.to_owned());
-        if multisuite.parent.is_none() && !joins_every_cluster(&member) {
+        // The first multisuite that has a suite keeps its name, so adding one renames no machine.
+        if multisuite.parent.is_none()
+            && !self.owned.contains_key(&at)
+            && !joins_every_cluster(&member)
+        {
             let member = Arc::new(member);
             self.owned.insert(at, member.clone());
             return member;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use super::cluster_builder::add_clusters;
-use super::copies::common_suites;
 use super::extends::parents_first;
+use super::membership::SuiteNames;
 use super::multisuite::{Multisuite, read};
-use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Severity, Sources, Span};
+use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Severity, Sources};
 use crate::matrix::limits;
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
@@ -64,11 +64,18 @@ pub fn add(
         }
         refusals.append(&mut reader.refused);
     }
-    exclude_named_suites(&mut multisuites);
+    let originals = std::mem::take(&mut matrix.instances);
+    let suite_names = SuiteNames::new(suites.iter().map(|suite| suite.name).collect(), &originals);
+    suite_names.settle(&mut multisuites, sources, problems);
     check_names(&multisuites, suites, sources, problems);
-    let common = common_suites(&matrix.instances);
-    check_suites(&multisuites, suites, &common, sources, problems);
-    add_clusters(matrix, &multisuites, (suites, platforms), sources, problems);
+    add_clusters(
+        matrix,
+        &multisuites,
+        (&originals, &suite_names),
+        (suites, platforms),
+        sources,
+        problems,
+    );
     matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);
     // A platform without a name has its own error.
     let sound = platforms.len() == config::items(&config.tree, "platforms").len()
@@ -84,31 +91,6 @@ pub fn add(
         }
     }
     matrix.refusals = refusals;
-}
-
-/// A pattern or a role does not take a suite that another multisuite names. A multisuite with
-/// `extends` owns no suite, and can take those that the start of its chain owns.
-fn exclude_named_suites(multisuites: &mut [Multisuite<'_>]) {
-    let mut owners: HashMap<String, usize> = HashMap::new();
-    for multisuite in multisuites.iter().filter(|it| it.parent.is_none()) {
-        let mut names = Vec::new();
-        for step in &multisuite.steps {
-            step.written_names(&mut names);
-        }
-        for (name, _) in names {
-            owners.entry(name.to_owned()).or_insert(multisuite.position);
-        }
-    }
-    let mut roots: HashMap<usize, usize> = HashMap::new();
-    for multisuite in multisuites {
-        let position = multisuite.position;
-        let root = multisuite.parent.map_or(position, |parent| roots[&parent]);
-        roots.insert(position, root);
-        let is_taken = |suite: &str| owners.get(suite).is_some_and(|owner| *owner != root);
-        for step in &mut multisuite.steps {
-            step.exclude_recruits(&is_taken);
-        }
-    }
 }
 
 fn find_omissions(
@@ -138,9 +120,16 @@ fn find_omissions(
                 suite: suite.name.into(),
             })
             .collect();
-        if let Some(outsiders) = outsiders.get(cluster.platform.as_str()) {
-            let steps = multisuites[cluster.multisuite.as_str()].steps.iter();
+        let multisuite = multisuites[cluster.multisuite.as_str()];
+        if let Some(outsiders) = outsiders.get(cluster.platform.as_str())
+            && !multisuite.has_list
+        {
+            let steps = multisuite.steps.iter();
             let matches = steps.flat_map(|step| step.matching_outsiders(cluster, outsiders));
+            // Most steps of a file may say `all`, and one change mends them together.
+            let mut seen = HashSet::new();
+            let matches = matches
+                .filter(|(pattern, suite, _)| pattern != "all" || seen.insert(suite.clone()));
             omissions.extend(matches.map(|(pattern, suite, span)| Omission::Suite {
                 suite,
                 pattern,
@@ -235,46 +224,6 @@ fn check_names(
                 .at(sources, name_span(suite.node), "the suite")
                 .help("Rename one of them."),
             );
-        }
-    }
-}
-
-/// A suite can be in one multisuite only, apart from its copies.
-fn check_suites(
-    multisuites: &[Multisuite<'_>],
-    suites: &[Item<'_>],
-    common: &HashSet<&str>,
-    sources: &Sources,
-    problems: &mut Problems,
-) {
-    let known = suites.iter().map(|suite| suite.name);
-    let known: HashSet<&str> = known.filter(|it| !common.contains(it)).collect();
-    let mut owners: HashMap<&str, (&str, Span)> = HashMap::new();
-    for multisuite in multisuites.iter().filter(|it| it.parent.is_none()) {
-        let mut named = Vec::new();
-        multisuite
-            .steps
-            .iter()
-            .for_each(|step| step.suites(None, &mut named));
-        let mut reported = HashSet::new();
-        named.retain(|(name, _)| known.contains(name));
-        for (suite, span) in named {
-            let (owner, first) = *owners.entry(suite).or_insert((multisuite.name, span));
-            if owner != multisuite.name && reported.insert(suite) {
-                problems.push(
-                    Problem::error(format!(
-                        "the suite `{suite}` is in two multisuites, `{owner}` and `{}`",
-                        multisuite.name
-                    ))
-                    .at(sources, span, "here a second time")
-                    .at(sources, first, "here first")
-                    .help(format!(
-                        "Make a copy of `{suite}` under another name for one of them.\n\
-                         Or add `extends: {owner}` to `{}`, which then runs the steps of `{owner}` first.",
-                        multisuite.name
-                    )),
-                );
-            }
         }
     }
 }

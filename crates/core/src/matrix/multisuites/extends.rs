@@ -106,7 +106,7 @@ fn span(node: &Node) -> Span {
 pub(in crate::matrix) fn merge_settings(mut inherited: Map, own: &Map, sources: &Sources) -> Map {
     for (key, entry) in own {
         match key.as_str() {
-            "name" | "includes" | "excludes" | "steps" => {}
+            "name" | "includes" | "excludes" | "suites" | "steps" => {}
             ACCEPT_KEY if inherited.contains_key(key) => append(&mut inherited, key, entry),
             _ => {
                 // A value that is not a map replaces a map.

@@ -7,4 +7,7 @@ pub(super) mod copies;
 #[cfg(test)]
 mod copies_tests;
 pub(super) mod extends;
+mod membership;
+#[cfg(test)]
+mod membership_tests;
 pub(super) mod multisuite;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::extends::merge_settings;
 use crate::config::file_keys::{CREATE, MULTISUITE};
 use crate::config::key::key_names;
-use crate::config::{Keys, Map, Node, Problem, Problems, Sources, keys_of, named_item};
+use crate::config::{Keys, Map, Node, Problem, Problems, Sources, Span, keys_of, named_item};
 use crate::matrix::names::{Filter, filter, name_span};
 use crate::matrix::steps::{Parsed, Reader};
 use crate::matrix::values::acceptance::read_accepted_codes;
@@ -23,12 +23,38 @@ pub(in crate::matrix) struct Multisuite<'a> {
     filters: Vec<Filter>,
     /// Its settings, including the inherited ones.
     pub settings: Map,
+    /// The names, patterns and roles of its own key `suites`.
+    pub listed: Vec<(String, Span)>,
+    /// Whether it has `suites`, or inherits from a multisuite that does.
+    pub has_list: bool,
     /// Its own steps, without the inherited ones.
     pub steps: Vec<Parsed>,
     pub roles: BTreeMap<String, String>,
     pub changes_members: bool,
     /// Whether its own filter names platforms that there are not.
     pub strange: bool,
+}
+
+impl Multisuite<'_> {
+    pub fn takes_members_from_steps(&self) -> bool {
+        self.parent.is_none() && self.listed.is_empty()
+    }
+
+    /// The suites, patterns and roles of its own steps, on `platform` or on any.
+    pub fn names_in_steps(&self, platform: Option<&str>) -> Vec<(&str, Span)> {
+        let mut names = Vec::new();
+        for step in &self.steps {
+            step.suites(platform, &mut names);
+        }
+        names
+    }
+
+    /// Keeps patterns and roles from adding the suites for which `is_excluded` holds.
+    pub fn exclude_recruits(&mut self, is_excluded: &impl Fn(&str) -> bool) {
+        for step in &mut self.steps {
+            step.exclude_recruits(is_excluded);
+        }
+    }
 }
 
 /// Reads the multisuite at `position` of the list. `None` if it has errors, which are reported.
@@ -73,7 +99,10 @@ pub(in crate::matrix) fn read<'a>(
     reader.filters.push(filter.clone());
     let steps = reader.list(steps);
     let inherited = parent.map(|it| it.settings.clone()).unwrap_or_default();
+    let listed = read_list(map, reader.sources, reader.problems);
     Some(Multisuite {
+        has_list: !listed.is_empty() || parent.is_some_and(|parent| parent.has_list),
+        listed,
         name,
         node,
         position,
@@ -86,6 +115,28 @@ pub(in crate::matrix) fn read<'a>(
         changes_members: reader.changes_members,
         strange,
     })
+}
+
+fn read_list(map: &Map, sources: &Sources, problems: &mut Problems) -> Vec<(String, Span)> {
+    let Some(entry) = map.get("suites") else {
+        return Vec::new();
+    };
+    let items = entry.node.one_or_many();
+    if items.is_empty()
+        || items
+            .iter()
+            .any(|item| item.as_str().is_none_or(|name| name.trim().is_empty()))
+    {
+        problems.push(
+            Problem::error("`suites` of a multisuite must be a list of names")
+                .at(sources, entry.key, "here")
+                .help("Write `suites: [db, web]`, and define each of them in `suites` at the top of the file."),
+        );
+        return Vec::new();
+    }
+    let names = Fields::new(map, MULTISUITE, sources, problems).words("suites");
+    let spans = items.iter().map(|item| item.span).cycle();
+    names.into_iter().flatten().zip(spans).collect()
 }
 
 /// Keys of `create:` that nothing reads are errors, as those of the multisuite are.

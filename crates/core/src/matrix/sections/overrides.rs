@@ -5,7 +5,7 @@ use indexmap::IndexSet;
 use serde_json::Value as Json;
 
 use crate::compat::CARRIER;
-use crate::config::{Entry, Map, Node, Problem, Sources, escaped, nearest};
+use crate::config::{Entry, Map, Node, Problem, Sources, escaped, find_synonym, nearest};
 use crate::matrix::model::step::Step;
 use crate::matrix::steps::OPTIONS;
 use crate::matrix::steps::form::Form;
@@ -226,12 +226,17 @@ impl Keyed<'_> {
             let mut members = self.members.iter();
             members.any(|member| is_driver_key(member, key, self.plugins))
         };
-        if key.starts_with("driver") || (kind.is_none() && of_driver()) {
+        // A step that has `env` means its own `environment`, although the driver knows `env` too.
+        let means_driver = |known: &[String]| {
+            let keys = self.own().chain(known.iter().map(String::as_str));
+            find_synonym(key, keys).is_none() && of_driver()
+        };
+        if key.starts_with("driver") || (kind.is_none() && means_driver(&[])) {
             return Some(self.at(driver_key(key), entry));
         }
         let Some(kind) = kind else {
             let problem = Problem::error(format!("`{key}` has no effect on a `{word}` step"));
-            return Some(self.at(problem, entry).suggest(key, self.own()));
+            return Some(self.at(problem, entry).suggest_key(key, self.own()));
         };
         if *kind == Kind::Provisioner && OF_CHEF.contains(&key) {
             return None;
@@ -242,7 +247,7 @@ impl Keyed<'_> {
             if is_known.unwrap_or_else(|| self.has(*kind, &name, key)) {
                 continue;
             }
-            if of_driver() {
+            if means_driver(known.as_deref().unwrap_or_default()) {
                 return Some(self.at(driver_key(key), entry));
             }
             let Some(known) = known else {
@@ -263,7 +268,10 @@ impl Keyed<'_> {
             );
             let mut all: IndexSet<&str> = self.own().collect();
             all.extend(known.iter().map(String::as_str));
-            return Some(self.at(Problem::error(message), entry).suggest(key, all));
+            return Some(
+                self.at(Problem::error(message), entry)
+                    .suggest_key(key, all),
+            );
         }
         None
     }

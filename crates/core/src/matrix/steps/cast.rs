@@ -48,7 +48,7 @@ impl<'a> Cast<'a> {
         let names: Vec<&str> = self.members.iter().map(|it| it.suite.as_str()).collect();
         let help = match names.as_slice() {
             [] => format!(
-                "The cluster has no member on `{platform}`. Name its suites in a step, and look at \
+                "The cluster has no member on `{platform}`. List them in `suites` of the multisuite, and look at \
                  their `includes` and `excludes`."
             ),
             names => format!("The members on `{platform}` are: {}.", names.join(", ")),

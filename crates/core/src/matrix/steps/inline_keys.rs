@@ -77,7 +77,7 @@ fn implied_key(form: &Form, value: &str) -> Option<&'static str> {
     candidates.iter().copied().find(|it| form.keys.contains(it))
 }
 
-fn scalar(text: &str) -> String {
+pub(super) fn scalar(text: &str) -> String {
     let is_plain = |it: char| it.is_alphanumeric() || " -_*|>./%".contains(it);
     if text.starts_with(|it: char| it.is_alphanumeric() || it == '/') && text.chars().all(is_plain)
     {

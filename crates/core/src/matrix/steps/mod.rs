@@ -24,7 +24,7 @@ use std::sync::Arc;
 use super::Instance;
 use super::names::{Filter, strangers};
 use super::plugins::Plugins;
-use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
+use crate::config::{Map, Node, Problem, Problems, Sources, Span};
 use crate::matrix::model::fault::OwnFault;
 use crate::matrix::model::step::TimeLimit;
 use crate::matrix::values::fields::Incomplete;
@@ -164,53 +164,6 @@ impl Reader<'_> {
             Some(form) => self.map_step(form, map, node),
             None => self.no_step(map, node),
         }
-    }
-
-    /// A map that is neither a step nor a block.
-    fn no_step(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
-        for (key, entry) in map {
-            if let Some(step) = self.step_of_entry(key, &entry.node) {
-                let help = format!("write `{step}`; options stand beside `step`");
-                return self.report("a step without `step`".into(), entry.key, &help);
-            }
-            let words = Form::all().filter(|it| it.is_key()).map(|it| it.word);
-            if let Some(near) = nearest(key, [STEP_KEY.name].into_iter().chain(words)) {
-                let message = format!("unknown key `{key}` in a step");
-                return self.report(message, entry.key, &format!("did you mean `{near}`?"));
-            }
-        }
-        let help = "a step has the key `step`, a block the key `concurrent`, `steps`, `during` or `rolling`";
-        self.report(
-            "a map that is neither a step nor a block".into(),
-            node.span,
-            help,
-        )
-    }
-
-    /// The step that the author of `key: value` meant.
-    fn step_of_entry(&self, key: &str, value: &Node) -> Option<String> {
-        let text_of = |node: &Node| match node.to_json() {
-            serde_json::Value::Number(number) => Some(number.to_string()),
-            _ => node.as_str().map(String::from),
-        };
-        let separator = if key == "partition" { " | " } else { " " };
-        let value = match value.as_list() {
-            Some(items) => {
-                Option::<Vec<_>>::from_iter(items.iter().map(text_of)).map(|it| it.join(separator))
-            }
-            None => text_of(value),
-        };
-        let Some(value) = value else {
-            return suggested::suggested(key, None);
-        };
-        if key == "exec" && !self.suites.has(value.split(' ').next()?) {
-            return suggested::suggested("exec SUITE", Some(&value));
-        }
-        // After the members, the colon belongs to a key or to a command.
-        let inline = self.with_keys_moved(&format!("{key}: {value}"));
-        inline
-            .or_else(|| self.with_keys_moved(&format!("{key} {value}")))
-            .or_else(|| suggested::suggested(key, Some(&value)))
     }
 
     /// Reports `includes` and `excludes` that name no platform: what has them would be left out,

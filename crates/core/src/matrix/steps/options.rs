@@ -91,6 +91,13 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
         replaced_settings: Vec::new(),
         group: None,
     };
+    if fields.take("retries").is_none() {
+        fields.report_idle(
+            "retry_wait",
+            "without `retries`",
+            "Add `retries: N`, or remove it.",
+        );
+    }
     options.repeat = repeat(fields, &options)?;
     Ok(options)
 }

@@ -128,8 +128,7 @@ impl Parsed {
         for (written, span) in names {
             let name = share(written).map_or(written, |(_, name)| name);
             // These words mean the members, whoever they are. `*` is also the default of `chaos`.
-            let means_members =
-                ["all", "rest"].contains(&name) || (name == "*" && self.has_default_members());
+            let means_members = name == "rest" || (name == "*" && self.has_default_members());
             if !means_members && cluster.member(name).is_none() {
                 found.extend(
                     meant(name, outsiders)

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::declare::{Draft, Encoded};
 use super::options::OPTION_KEYS;
 use crate::compat;
+use crate::config::count::BASE_NAME;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
 use crate::matrix::model::instance::Service;
@@ -47,6 +48,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         let action = compat::start_command(command).into();
         service.start.push(step("start", action, limit.clone()));
     }
+    service.base_suite = node.get(BASE_NAME).and_then(Node::as_str).map(String::from);
     service.process = fields.pattern("process");
     service.is_exempt_from_mutation = fields.take("mutate").is_some() && !fields.flag("mutate");
     collect(&mut fields, &mut service);

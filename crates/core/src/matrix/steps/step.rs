@@ -165,6 +165,21 @@ impl Reader<'_> {
         if let Some(Parser::Block(read)) = form.parser() {
             return read(self, map, node);
         }
+        if let Some(inner) = map.get(form.word).and_then(|entry| entry.node.as_map()) {
+            let mut inner = Fields::new(inner, &[], self.sources, self.problems);
+            for key in form
+                .block_keys
+                .iter()
+                .skip(1)
+                .filter(|key| map.contains_key(key.name))
+            {
+                inner.report_idle(
+                    key.name,
+                    "here, because the step has it too",
+                    "Remove one of them.",
+                );
+            }
+        }
         let (word, map) = (form.word, &nest_side_keys(form, map));
         let span = map.get(word).map_or(node.span, |entry| entry.key);
         let (before, common) = (self.problems.list.len(), self.limit);

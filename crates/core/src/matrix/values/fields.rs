@@ -299,6 +299,15 @@ impl<'a, 'p> Fields<'a, 'p> {
         }
     }
 
+    /// Says that `key`, if it is given, has no effect in this `situation`.
+    pub fn report_idle(&mut self, key: &str, situation: &str, help: &str) {
+        if let Some(entry) = self.map.get(key) {
+            let problem = Problem::advice(format!("`{key}` has no effect {situation}")).help(help);
+            self.problems
+                .push(problem.at(self.sources, entry.key, "nothing reads this"));
+        }
+    }
+
     /// Says that `key` must be `expected`.
     pub fn wrong<T>(&mut self, key: &str, node: &Node, expected: &str) -> Option<T> {
         let message = format!("`{key}` must be {expected}, and is {}", node.described());

@@ -1,11 +1,12 @@
 //! The service with which a step checks, before the run, that it has all that it needs.
 
-use banquet_sdk::{Context, Error};
+use banquet_sdk::{Context, Error, PathKind};
+use banquet_sdk_tools::settings::missing;
 
 use super::abilities::Abilities;
 use super::fault::DescribeFault;
 use crate::matrix::{Instance, Kind, Step};
-use crate::plan::checks::maker::Maker;
+use crate::plan::checks::maker::{Maker, missing_path};
 use crate::plan::context::plugin_context;
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
@@ -50,6 +51,15 @@ impl<'a> Requirements<'a> {
         Obstacle::new(message, vec![hint.into()])
             .in_files()
             .add_to(self.found);
+    }
+
+    /// The project must have the file that `key` names, unless an earlier command may write it.
+    pub fn require_file(&mut self, key: &str, path: &str) {
+        if !self.maker.has_run_local_command()
+            && let Some(reason) = missing(path, &self.planner.project.root, PathKind::File)
+        {
+            missing_path(format!("`{key}`: {reason}"), None).add_to(self.found);
+        }
     }
 
     /// The member's plugin must exist, whatever its settings are.

@@ -71,6 +71,9 @@ impl Planner<'_> {
                 maker.warn(warning);
             }
         }
+        if command == Command::Test {
+            self.check_ready_requests(task, &mut maker, &mut found);
+        }
         self.recovery(task, &mut found);
         self.snapshots(task, &mut found);
         self.expressions(task, command, &mut found);
@@ -93,6 +96,28 @@ impl Planner<'_> {
             task.warnings.extend(task.missing_driver());
         }
         task.obstacles = found;
+    }
+
+    /// The `ready` of a suite is used after faults, even if no step waits for it.
+    fn check_ready_requests(&self, task: &Task, maker: &mut Maker, found: &mut Vec<Obstacle>) {
+        for member in task.subject.members() {
+            let ready = member.service.ready.as_ref();
+            let Some(step) = ready.filter(|step| step.behavior().request().is_some()) else {
+                continue;
+            };
+            let first = found.len();
+            step.behavior().require(&mut Requirements {
+                planner: self,
+                task,
+                maker,
+                found,
+                step: Some(step),
+                member: Some(member),
+            });
+            for obstacle in &mut found[first..] {
+                obstacle.at.clone_from(&step.origin);
+            }
+        }
     }
 
     /// The steps of `node` in the order in which they may make what later ones need.

@@ -118,7 +118,10 @@ impl Planner<'_> {
             }
         }
         for member in &cluster.members {
-            for name in [&member.suite, &cluster.multisuite] {
+            for name in [&member.suite, &cluster.multisuite]
+                .into_iter()
+                .chain(&member.service.base_suite)
+            {
                 if sought.insert(name.clone())
                     && self.project.test_dir.join(name).is_dir()
                     && let Some(directory) = self.test_directory(member, name)

@@ -140,7 +140,7 @@ impl Maker {
     }
 }
 
-fn missing_path(message: String, at: Option<Origin>) -> Obstacle {
+pub(in crate::plan) fn missing_path(message: String, at: Option<Origin>) -> Obstacle {
     let hint = "Relative paths count from the directory of the configuration.";
     Obstacle {
         missing: true,

@@ -135,6 +135,7 @@ impl Planner<'_> {
             is_kept(step)
         });
         if suites.is_empty() {
+            task.omits_all_checks = cluster.steps.iter().any(StepNode::checks);
             let name = &cluster.multisuite;
             let has_verify = cluster
                 .steps

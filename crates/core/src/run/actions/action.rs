@@ -21,6 +21,7 @@ use crate::run::engine::work::Work;
 use crate::run::members::member::Member;
 use crate::run::members::ports::access::Access;
 use crate::run::members::ports::plugins::local_tool;
+use crate::run::observers::idle_systemd::explain_idle_systemd;
 use crate::run::observers::observe::blame_timeout;
 use crate::run::observers::pipefail::explain_pipefail;
 use crate::state::unique_id;
@@ -155,6 +156,13 @@ async fn hooked(
     });
     if !work.action.form().removes_member {
         ended = blame_infrastructure(job, Some(member), ended).await;
+    }
+    if scope.step.is_empty()
+        && let Err(failure) = ended
+    {
+        ended = Err(explain_idle_systemd(job, Some(member), failure)
+            .boxed()
+            .await);
     }
     let ended = match ended {
         Ok(()) if work.action.form().removes_member => member.forget(),

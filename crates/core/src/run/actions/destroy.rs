@@ -57,6 +57,13 @@ pub(crate) async fn destroy(
     };
     let ended = destroying(job, &cx, &work.instance.driver.name, removal).await;
     *state = member.kept(&fading);
+    if let Some(cache) = cx.member_cache_dir(&member.instance.name)
+        && let Err(error) = std::fs::remove_dir_all(&cache)
+        && cache.exists()
+    {
+        job.warn(&format!("the directory {} stays: {error}", cache.display()))
+            .await;
+    }
     if ended.is_ok()
         && let Err(message) = workstation::remove(&cx, &job.run.kitchen.environment)
     {

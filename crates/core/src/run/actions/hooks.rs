@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, State, Stdin, wording};
 use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::unlisted::{RUN, VARIABLE};
 use banquet_sdk_tools::{first_line, login, os, process};
 use serde::Deserialize;
 use serde_json::Value;
@@ -140,11 +141,12 @@ impl Hook {
         let (user, command) = (shell_words::quote(user), shell_words::quote(command));
         // Root needs no `sudo`, which is often missing where there is no one else.
         format!(
-            "if [ \"$(id -un)\" = {user} ]; then exec sh -c {command}; fi; \
+            "export {VARIABLE}={command}; \
+             if [ \"$(id -un)\" = {user} ]; then exec sh -c '{RUN}'; fi; \
              if [ \"$(id -u)\" = 0 ] && command -v setpriv >/dev/null; then \
              group=$(id -g {user}) && \
-             exec setpriv --reuid {user} --regid \"$group\" --init-groups sh -c {command}; fi; \
-             exec sudo -n -E -u {user} sh -c {command}"
+             exec setpriv --reuid {user} --regid \"$group\" --init-groups sh -c '{RUN}'; fi; \
+             exec sudo -n -E -u {user} sh -c '{RUN}'"
         )
     }
 }

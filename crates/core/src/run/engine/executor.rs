@@ -11,6 +11,7 @@ use super::cancellation::confirm_pass;
 use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
+use super::notices;
 use super::port_access::check_port_access;
 use super::scope::Scope;
 use super::stalled::record_stalls;
@@ -64,6 +65,7 @@ impl<'a> Executor<'a> {
                 .warn(&format!("half a snapshot stays: {}", failure.message))
                 .await;
         }
+        notices::warn_of_changed_settings(&self.job).await;
         let undone = if task.begins_anew() || run.command == Command::Restore {
             Ok(false)
         } else {
@@ -82,6 +84,7 @@ impl<'a> Executor<'a> {
                 .warn(&format!("the timeline of the run is incomplete: {error}"))
                 .await;
         }
+        notices::warn_of_untested_cluster(&self.job).await;
         let outcome = match ended {
             Ok(()) => Outcome::Passed,
             Err(failure) => Outcome::Failed(failure),
@@ -93,6 +96,7 @@ impl<'a> Executor<'a> {
     async fn run_and_judge(&mut self, undone: Result<bool, Failure>) -> Result<(), Failure> {
         let (run, task) = (self.job.run, self.job.task);
         let mut ended = match undone {
+            Ok(_) if task.omits_all_checks => Err(notices::all_checks_omitted(&self.job)),
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
             Ok(undone) => {
                 let (job, scope) = (self.job.clone(), Scope::new(&run.stop.soon));

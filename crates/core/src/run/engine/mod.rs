@@ -12,6 +12,7 @@ pub(crate) mod infrastructure;
 pub(crate) mod job;
 mod mutated;
 pub(crate) mod node;
+mod notices;
 pub(crate) mod outputs;
 mod port_access;
 pub(crate) mod scope;

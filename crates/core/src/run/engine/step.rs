@@ -15,6 +15,7 @@ use crate::run::fault::cover_new_addresses;
 use crate::run::fault::holders::has_disturbance;
 use crate::run::members::ports::access::{Access, LocalCommand};
 use crate::run::monitor::checkpoints;
+use crate::run::observers::idle_systemd::explain_idle_systemd;
 use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::pipefail::explain_pipefail;
@@ -72,6 +73,9 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         let failure = explain_pipefail(job, &step.action, instance, Some(step), failure);
         let failure = blame_stall(job, scope, Some(step.form()), began, failure);
         let failure = blame_timeout(failure, &step.action, job.of_step(step).ok());
+        let failure = explain_idle_systemd(job, cx.member(), failure)
+            .boxed()
+            .await;
         return Err(explain_failure(job, step.suite.as_deref(), failure)
             .boxed()
             .await);

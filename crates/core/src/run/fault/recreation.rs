@@ -20,7 +20,7 @@ use crate::run::engine::work::Work;
 use crate::run::members::member::Member;
 use crate::run::members::service;
 use crate::run::services::health::{is_service, wait_while_starting};
-use crate::state::Site;
+use crate::state::{Site, made_with};
 
 /// Key of the state: the driver has yet to replace the machine.
 const NEEDS_MACHINE: &str = "recreate_machine";
@@ -59,7 +59,12 @@ pub(in crate::run) fn begin(
 }
 
 pub(in crate::run) fn mark_replaced(member: &Member) -> Result<(), Failure> {
-    remove_key(member, NEEDS_MACHINE)
+    let mut state = member.state_for_fault();
+    state.remove(NEEDS_MACHINE);
+    if state.get(made_with::KEY).is_some() {
+        state.set(made_with::KEY, made_with::digests(&member.instance));
+    }
+    Ok(state.checkpoint()?)
 }
 
 fn remove_key(member: &Member, key: &str) -> Result<(), Failure> {

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, State};
+use banquet_sdk::{Connection, Exec, Shell, State};
 use banquet_sdk_tools::no_proxy;
+use banquet_sdk_tools::shell::unlisted;
 
 use super::hypervisor::guest_is_off;
 use super::logged::Logged;
@@ -108,7 +109,16 @@ async fn open(
     let opened = transport.connect(&cx, state).await;
     let opened = opened
         .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Transport))?;
-    // Commands that have a proxy must reach the members without it.
-    let bypass_proxy = |exec: &Exec| no_proxy::for_machine(exec, &BTreeMap::new()).into_owned();
-    Ok(Arc::new(Rewriting(opened.into(), bypass_proxy)))
+    // A transport in another program starts its own shell, which the command must not find.
+    let may_list_code =
+        cx.shell() == Shell::Posix && !registry.is_builtin(Kind::Transport, &cx.plugins.transport);
+    let rewrite = move |exec: &Exec| {
+        // Commands that have a proxy must reach the members without it.
+        let exec = no_proxy::for_machine(exec, &BTreeMap::new());
+        if may_list_code && unlisted::reads_process_list(&exec.command) {
+            return unlisted::exec(&exec);
+        }
+        exec.into_owned()
+    };
+    Ok(Arc::new(Rewriting(opened.into(), rewrite)))
 }

@@ -26,7 +26,12 @@ impl SharedConnection {
 
     /// Whether the machine has been reached.
     pub fn is_established(&self) -> bool {
-        self.0.try_lock().is_ok_and(|kept| kept.is_some())
+        self.established().is_some()
+    }
+
+    /// The connection, if there is one already.
+    pub fn established(&self) -> Option<Arc<dyn Connection>> {
+        self.0.try_lock().ok()?.clone()
     }
 
     /// The next action opens a new one.

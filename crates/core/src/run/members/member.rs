@@ -35,6 +35,8 @@ pub(crate) struct Member {
     /// Notified when it is back after a start or a reboot.
     pub restarted: tokio::sync::Notify,
     pub connection: SharedConnection,
+    /// Known from its first failure on.
+    pub has_idle_systemd: tokio::sync::OnceCell<bool>,
     /// Notified if a module may have replaced its machine.
     pub replaced: tokio::sync::Notify,
     /// Set while it waits to be created or destroyed together with others.
@@ -86,6 +88,7 @@ impl Member {
             is_being_destroyed: AtomicBool::new(false),
             restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
+            has_idle_systemd: tokio::sync::OnceCell::new(),
             replaced: tokio::sync::Notify::new(),
             ticket: Mutex::default(),
         }

@@ -85,7 +85,7 @@ impl Runner {
                 connection.exec(&exec.env(&self.environment), output).await
             }
             Place::Workstation { prefix, directory } => {
-                let mut command = process::shell(prefix, &exec.command);
+                let mut command = process::unlisted_shell(prefix, &exec.command);
                 command
                     .current_dir(directory)
                     .envs(&self.environment)

@@ -1,6 +1,6 @@
 //! Explains a failure that the gate's `pipefail` can have caused.
 
-use banquet_sdk_tools::script::{SimpleCommand, simple_commands};
+use banquet_sdk_tools::script::simple_commands;
 
 use crate::event::Failure;
 use crate::matrix::{Action, Instance, Step};
@@ -28,34 +28,23 @@ pub(crate) fn explain_pipefail(
 
 /// A POSIX shell does not tell which part of a pipe has failed, so only a broken pipe is certain.
 fn find_hint(command: &str, exit_code: i32) -> Option<String> {
-    const EARLY_READER: &str = "A reader that stops early, such as `grep -q` or `head`, makes the writer fail. Read all of the input: `grep PATTERN >/dev/null`.";
     // With its own `pipefail`, the command fails outside of a gate too.
     if exit_code == 0 || command.contains("pipefail") || !command.replace("||", "").contains('|') {
         return None;
     }
     if exit_code == BROKEN_PIPE {
-        return Some(format!(
-            "Exit code 141 is a broken pipe, which fails the command because a gate sets `pipefail`. {EARLY_READER}"
-        ));
+        return Some("Exit code 141 is a broken pipe. A gate sets `pipefail`, and excuses it only in the command's own text, not in `eval` or a sourced file.".into());
     }
     let commands = simple_commands(command);
     let writer = commands
         .iter()
-        .position(|it| it.is_piped && !runs_one_of(it, &["echo", "printf"]))?;
-    let advice = if commands[writer + 1..].iter().any(stops_early) {
-        EARLY_READER
-    } else {
-        "If that part may fail, write `{ COMMAND || true; } | …`."
-    };
-    Some(format!(
-        "A gate sets `pipefail`, so the exit code may be that of an earlier part of a pipe. {advice}"
-    ))
-}
-
-fn stops_early(reader: &SimpleCommand) -> bool {
-    let is_quiet = |word: &String| word.starts_with('-') && word.contains(['q', 'm']);
-    runs_one_of(reader, &["head"])
-        || (runs_one_of(reader, &["grep"]) && reader.words.iter().any(is_quiet))
+        .position(|part| part.is_piped && !runs_one_of(part, &["echo", "printf"]))?;
+    let last = commands[writer..].iter().find(|part| !part.is_piped)?;
+    // This is how grep reports that nothing matches.
+    if exit_code == 1 && runs_one_of(last, &["grep"]) {
+        return None;
+    }
+    Some("A gate sets `pipefail`, so the exit code may be that of an earlier part of a pipe. If that part may fail, write `{ COMMAND || true; } | …`.".into())
 }
 
 #[cfg(test)]
@@ -65,8 +54,8 @@ mod tests {
     #[test]
     fn hint_fits_the_pipe() {
         for (command, code, text) in [
-            ("(cat f) | grep -q a", 141, "is a broken pipe"),
-            ("curl -s web | grep -Eq a", 23, "stops early"),
+            ("eval 'cat f | grep -q a'", 141, "is a broken pipe"),
+            ("curl -s web | grep -Eq a", 18, "earlier part"),
             ("n=$(grep a f | wc -l)", 1, "|| true"),
         ] {
             assert!(
@@ -80,6 +69,7 @@ mod tests {
     fn other_failures_get_no_hint() {
         for command in [
             "a || b",
+            "curl -s web | grep -q a",
             "grep -E 'a|b' f",
             "echo a | grep -q b",
             "set -o pipefail; a | b",

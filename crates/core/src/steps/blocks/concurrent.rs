@@ -27,7 +27,11 @@ impl DeclareBlock for Concurrent<'_> {
             return reader.report(
                 "`concurrent` beside `steps` or `during`".into(),
                 map.get("concurrent")?.key,
-                "put the `concurrent` block among the `steps`",
+                if map["concurrent"].node.as_list().is_some() {
+                    "put the `concurrent` block among the `steps`"
+                } else {
+                    "`concurrent` takes the steps themselves: `- concurrent: [STEP, STEP]`"
+                },
             );
         }
         let steps = reader.steps_at("concurrent", map, node)?;

@@ -25,7 +25,7 @@ impl DeclareBlock for During<'_> {
             /// A block: steps that run while `steps` run, and end with them.
             during: Either(&[List(&STEP), STEP]);
         },
-        example: "- during:\n    heartbeat: {http: \"http://{{peers.web2.address}}/\", every: 50ms}\n  steps:\n  - kill web1\n  - verify web2",
+        example: "- during:\n    heartbeat: {http: \"http://web1:8080/\", every: 50ms, max_outage: 10s}\n  steps:\n  - sleep 1s\n  - {step: kill web1, for: 1s}",
         is_parallel: true,
         ..Form::new("during: STEP beside steps: [STEP, …]")
     };
@@ -36,7 +36,11 @@ impl DeclareBlock for During<'_> {
             return reader.report(
                 "`during` without `steps`".into(),
                 entry.key,
-                "write what happens meanwhile below `steps:`",
+                if entry.node.get("steps").is_some() {
+                    "indent `steps:` less, so that it stands beside `during:`"
+                } else {
+                    "write what happens meanwhile below `steps:`"
+                },
             );
         }
         let steps = reader.steps_at("steps", map, node)?;

@@ -1,11 +1,14 @@
 //! One question, over whatever stream reaches the machine.
 
 use banquet_sdk::{Error, PortStream, Result};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use serde::{Deserialize, Serialize};
 
+use super::https::{Encryption, Trust};
+use crate::plan::url::RequestUrl;
 use crate::step::probe::pattern;
 use crate::step::*;
 
@@ -27,32 +30,61 @@ pub(crate) struct Question {
     /// For the header.
     pub host: String,
     pub path: String,
+    /// The value of the header `Authorization`.
+    pub authorization: Option<String>,
+    pub encryption: Option<Encryption>,
 }
 
 impl Question {
     /// The request as [`ask`] sends it.
     pub fn to_bytes(&self) -> Result<Vec<u8>> {
         let request = self.to_request()?;
-        let (method, uri, host) = (request.method(), request.uri(), &self.host);
-        Ok(format!("{method} {uri} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n").into())
+        let mut bytes = format!("{} {} HTTP/1.1\r\n", request.method(), request.uri()).into_bytes();
+        for (name, value) in request.headers() {
+            bytes.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
+        }
+        bytes.extend(b"\r\n");
+        Ok(bytes)
     }
 
     fn to_request(&self) -> Result<hyper::Request<Empty<Bytes>>> {
-        hyper::Request::builder()
+        let mut request = hyper::Request::builder()
             .method(self.method.as_str())
             .uri(&self.path)
             .header("Host", &self.host)
-            .header("Connection", "close")
+            .header("Connection", "close");
+        if let Some(credentials) = &self.authorization {
+            request = request.header("Authorization", credentials);
+        }
+        request
             .body(Empty::new())
             .map_err(|error| Error::config("/http", format!("{:?}: {error}", self.path)))
     }
 
-    pub fn get(host: &str, path: &str) -> Self {
-        Self {
-            method: "GET".into(),
-            host: host.into(),
-            path: path.into(),
+    /// A GET for `url`. Without TLS, the header `Host` names the host of `target`.
+    pub fn get(
+        cx: StepContext<'_>,
+        url: &RequestUrl,
+        target: &dialer::Target,
+        trust: &Trust,
+    ) -> Result<Self, Failure> {
+        let server_name = url.host.as_deref().filter(|_| url.is_secure);
+        let mut host = dialer::bracket_ipv6(server_name.unwrap_or(target.host_name()));
+        if url.is_secure && url.port != 443 {
+            host = format!("{host}:{}", url.port);
         }
+        Ok(Self {
+            method: "GET".into(),
+            host,
+            path: url.path.clone(),
+            authorization: url
+                .credentials
+                .as_ref()
+                .map(|credentials| format!("Basic {}", BASE64_STANDARD.encode(credentials))),
+            encryption: server_name
+                .map(|name| Encryption::new(cx, name, trust))
+                .transpose()?,
+        })
     }
 }
 
@@ -63,6 +95,10 @@ pub(crate) fn pattern_of_step(text: &str, step: &Step) -> Result<regex::Regex, F
 }
 
 pub(crate) async fn ask(stream: Box<dyn PortStream>, question: &Question) -> Result<Answer> {
+    let stream = match &question.encryption {
+        Some(encryption) => encryption.start(stream).await?,
+        None => stream,
+    };
     let spoken = |error: hyper::Error| Error::machine(format!("no HTTP: {error}"));
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await
@@ -78,14 +114,15 @@ pub(crate) async fn ask(stream: Box<dyn PortStream>, question: &Question) -> Res
             body: String::from_utf8_lossy(&body.to_bytes()).into_owned(),
         })
     };
-    tokio::pin!(connection, answer);
-    tokio::select! {
-        answered = &mut answer => answered,
-        ended = &mut connection => {
-            ended.map_err(spoken)?;
-            answer.await
-        }
-    }
+    tokio::pin!(answer);
+    let ended = tokio::select! {
+        answered = &mut answer => return answered,
+        ended = connection => ended,
+    };
+    // Closing can fail after a complete answer.
+    answer
+        .await
+        .map_err(|error| ended.err().map_or(error, spoken))
 }
 
 pub(crate) fn check_answer(

@@ -7,6 +7,7 @@ pub(crate) mod exists;
 mod forbidden;
 pub(crate) mod heartbeat;
 mod http;
+mod https;
 pub(crate) mod probe;
 pub(crate) mod reports;
 pub(crate) mod run;

@@ -35,7 +35,7 @@ impl Declare for ProbeStep {
     const FORM: Form = Form {
         meaning: "Repeats a check, one run after another, until it passes steadily. After a pass that \
                   was followed by a failure, it demands more passes than `count`.",
-        example: "- probe: {command: curl --fail http://web1/, from: db, within: 30s}",
+        example: "- probe: {command: \"curl --fail http://web1:8080/\", from: db, within: 30s}",
         plugins: &[Kind::Transport],
         block_keys: keys! {
             /// Repeats a check until it passes steadily.

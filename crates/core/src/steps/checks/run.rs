@@ -110,7 +110,7 @@ impl Run {
             .map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
         let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
         let line = stop_locally_on_error_in_gate(&line, &variables);
-        let mut process = process::shell(&cx.dialer().local_prefix(scope).await?, &line);
+        let mut process = process::unlisted_shell(&cx.dialer().local_prefix(scope).await?, &line);
         process.current_dir(&directory);
         process.envs(&variables);
         for (name, value) in &self.environment {

@@ -22,7 +22,7 @@ impl Declare for Disk {
             errors: Titled("text", &Either(&[Word("writes"), Word("all")]));
             FOR;
         },
-        example: "- {step: disk db, iops: 10, for: 5s}",
+        example: "- during: {step: disk db, iops: 10}\n  steps: [verify db]   # it must use the disk, and not only the cache",
         needs: Some("iops: 10"),
         ..Form::fault("disk MEMBERS")
     };

@@ -8,7 +8,7 @@ pub(crate) struct Heal;
 impl Declare for Heal {
     const FORM: Form = Form {
         meaning: "Undoes all faults but those of power, or those of these members.",
-        example: "- partition web1 | web2\n- heal",
+        example: "- partition web1 | db\n- {step: verify web1, expect_failure: true}   # web1 must use db\n- heal\n- verify web1",
         syntax: Syntax::Groups(Sides::AtMostOne),
         sets_faults: false,
         signals_start: false,

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::plan::{Subject, Task};
+use crate::state::made_with;
 use crate::step::*;
 
 pub(crate) struct Create;
@@ -136,6 +137,11 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
         (None, None) => driver.create(&cx, state).await,
     };
     created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
+    // A converge applies the new settings of services and modules.
+    let keeps_settings = !is_service && driver.as_modules().is_none() && !machine.is_workstation();
+    if keeps_settings && !machine.member.lives() {
+        state.set(made_with::KEY, made_with::digests(&machine.member.instance));
+    }
     for (key, value) in state.values() {
         if let Some(value) = value.as_str() {
             cx.output.debug(|| format!("state {key}: {value}")).await;

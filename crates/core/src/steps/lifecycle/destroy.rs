@@ -10,7 +10,7 @@ impl Declare for Destroy {
     const FORM: Form = Form {
         meaning: "Removes the member, for a failover test. Its peers notice this only on the \
                   network.",
-        example: "- destroy db\n- step: verify web1\n  expect_failure: true",
+        example: "- destroy db\n- {step: verify web1, expect_failure: true}   # web1 must use db",
         effect: Effect::Removes,
         doing: Some("Destroying"),
         done: Some("destroyed"),

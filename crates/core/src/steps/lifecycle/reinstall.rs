@@ -9,7 +9,7 @@ impl Declare for Reinstall {
     const FORM: Form = Form {
         meaning: "Installs the member's host again, so that it needs a new converge. Needs the \
                   driver `metal`. Every other key is a setting of the driver, such as `boot`.",
-        example: "- {step: reinstall web1, boot: {append: release=2}}\n- converge web1",
+        example: "- {step: reinstall web1, boot: {append: release=2}}\n- converge web1\n- verify web1",
         plugins: &[Kind::Driver],
         group: "create",
         never_reused: Some("the driver has no snapshots"),

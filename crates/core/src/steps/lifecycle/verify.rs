@@ -23,7 +23,7 @@ impl Declare for Verify {
             allow_empty: Flag, default "false";
             VERIFIER; VERIFIER_CONFIG; TRANSPORT;
         },
-        example: "- step: verify web1\n  name: smoke\n  retries: 2",
+        example: "- step: verify web1\n  name: smoke\n  retries: 2   # a gate fails if it needs one",
         plugins: &[Kind::Verifier, Kind::Transport],
         effect: Effect::Checks,
         doing: Some("Verifying"),

@@ -181,7 +181,8 @@ fn reading_an_undeclared_key_panics() {
 fn assert_all_are_parsed(keys: &[Key], parse: &dyn Fn(&str, &str) -> String) {
     for key in keys {
         let errors = parse(key.name, "[[{}]]");
-        let is_unknown = errors.contains("unknown key") || errors.contains("has no effect");
+        let is_unknown = errors.contains("unknown key")
+            || errors.contains("has no effect") && !errors.contains("has no effect without");
         assert!(!errors.is_empty() && !is_unknown, "{}: {errors}", key.name);
         assert_all_are_parsed(key.value.inner_keys(), &|name, value| {
             parse(key.name, &format!("{{{name}: {value}}}"))

@@ -280,7 +280,7 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
             format!(
                 "no check under `{fault}` sent a request to its member, or to a service that uses it"
             ),
-            "Ask that member, or a service that needs it; read the log of such a service with `wait`. A paused member still accepts connections, so use `http` and not `tcp` or `port`.",
+            "Ask that member, or a service that needs it; read the log of such a service with `wait`. A paused member still accepts connections, so use `http` and not `tcp` or `port`. If the test is to show that the others do not need it, give the fault `accept_warnings: [fault-not-met]`.",
         ),
         Contact::NotMet if span.class == FaultClass::Dns => (
             WarningCode::FaultNotMet,

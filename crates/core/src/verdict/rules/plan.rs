@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use indexmap::IndexSet;
+
 use crate::matrix::{Cluster, Matrix, Omission, StepNode, WarningCode, WeakPass};
 use crate::plan::{Command, Gap, Item, Subject, Task};
 
@@ -14,8 +16,15 @@ pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPa
     warnings.extend(task.gaps.iter().map(warning_for_gap));
     warnings.extend(step_warnings(task));
     if let (Subject::Cluster(cluster), Command::Test) = (&task.subject, command) {
-        let omissions = matrix.omissions.get(&cluster.name).into_iter().flatten();
-        warnings.extend(omissions.map(|omission| warning_for_omission(cluster, omission)));
+        let omissions = matrix
+            .omissions
+            .get(&cluster.name)
+            .map_or(&[][..], Vec::as_slice);
+        warnings.extend(
+            omissions
+                .iter()
+                .map(|omission| warning_for_omission(cluster, omission, omissions)),
+        );
         warnings.extend(unused_shared_verifier(cluster, &warnings));
     }
     without_accepted(task, warnings)
@@ -111,7 +120,22 @@ fn step_warnings(task: &Task) -> Vec<WeakPass> {
     warnings
 }
 
-fn warning_for_omission(cluster: &Cluster, omission: &Omission) -> WeakPass {
+/// The members, and all suites that are left out, so that one change ends all these warnings.
+fn list_with_left_out(cluster: &Cluster, omissions: &[Omission]) -> String {
+    let mut names: IndexSet<&str> = cluster
+        .members
+        .iter()
+        .map(|member| member.suite.as_str())
+        .collect();
+    for omission in omissions {
+        if let Omission::Suite { suite, .. } = omission {
+            names.insert(suite);
+        }
+    }
+    names.into_iter().collect::<Vec<_>>().join(", ")
+}
+
+fn warning_for_omission(cluster: &Cluster, omission: &Omission, others: &[Omission]) -> WeakPass {
     match omission {
         Omission::Verifier { suite } => WeakPass::new(
             WarningCode::VerifierNotRun,
@@ -138,7 +162,10 @@ fn warning_for_omission(cluster: &Cluster, omission: &Omission) -> WeakPass {
                 format!(
                     "`{pattern}` matches the suite {suite}, which is not a member because no step names it"
                 ),
-                format!("Name it in a step, such as `converge {suite}`."),
+                format!(
+                    "List the members in the multisuite, with or without {suite}: `suites: [{}]`.",
+                    list_with_left_out(cluster, others)
+                ),
             )
         }
     }
@@ -160,7 +187,7 @@ fn unused_shared_verifier(cluster: &Cluster, known: &[WeakPass]) -> Option<WeakP
     let omission = Omission::Verifier {
         suite: member.suite.clone(),
     };
-    (!is_reported && !has_verify).then(|| warning_for_omission(cluster, &omission))
+    (!is_reported && !has_verify).then(|| warning_for_omission(cluster, &omission, &[]))
 }
 
 fn first_step(cluster: &Cluster, is_wanted: &dyn Fn(&StepNode) -> bool) -> Vec<usize> {

@@ -9,7 +9,7 @@ use super::follow::Destination;
 use super::handle::{Dialer, wait_until};
 use super::path::RequestPath;
 use super::published::check_published;
-use super::target::{Target, is_loopback};
+use super::target::{Target, is_loopback, is_private_ipv6};
 use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 use crate::run::engine::context::context;
@@ -25,6 +25,8 @@ pub(crate) enum HostKind {
     Own,
     /// Another member. It is reached through the network of the cluster.
     Peer,
+    /// A private IPv6 address, which no transport dials. It is reached from the member's network stack.
+    PrivateIpv6,
     /// A host outside of the cluster, or a published port. It is reached from the workstation.
     Outside,
 }
@@ -89,15 +91,22 @@ impl<'a> Dialer<'a> {
         let Some(host) = &target.host else {
             return Ok(HostKind::Own);
         };
+        let unless_ipv6 = |kind| {
+            if is_private_ipv6(host) && !job.is_workstation(&member.instance) {
+                HostKind::PrivateIpv6
+            } else {
+                kind
+            }
+        };
         if !is_loopback(host) {
             let peer = job.members.by_host(host);
-            return Ok(peer.map_or(HostKind::Outside, |_| HostKind::Peer));
+            return Ok(peer.map_or(unless_ipv6(HostKind::Outside), |_| HostKind::Peer));
         }
         let state = member.state();
         let cx = context(job, work, Kind::Driver, &state, scope).await?;
         let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
         if !published.contains(&target.port) && !job.is_workstation(&member.instance) {
-            return Ok(HostKind::Own);
+            return Ok(unless_ipv6(HostKind::Own));
         }
         check_published(job, target, scope).await?;
         Ok(HostKind::Outside)
@@ -147,8 +156,10 @@ impl Link<'_> {
                 let host = target.host_name().trim_matches(['[', ']']);
                 Channel::Stream(Ok(Box::new(TcpStream::connect((host, target.port)).await?)))
             }
-            HostKind::Peer => {
-                self.find_peer(target)?;
+            HostKind::Peer | HostKind::PrivateIpv6 => {
+                if kind == HostKind::Peer {
+                    self.find_peer(target)?;
+                }
                 let (from, destination) = (Some(self.member), Destination::default());
                 let path = self
                     .dialer
@@ -164,6 +175,9 @@ impl Link<'_> {
         &self,
         target: &Target,
     ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {
+        if is_loopback(target.host_name()) {
+            return Ok(self.connection.dial(target.port).await);
+        }
         let job = self.dialer.job;
         if let Some(fault) = job.ledger.broken().iter().find(|it| it.impact().is_links()) {
             let message = format!(

@@ -27,4 +27,4 @@ pub(crate) use handle::Dialer;
 pub(crate) use link::{Channel, HostKind, Link};
 pub(crate) use path::RequestPath;
 pub(crate) use route_cache::RouteCache;
-pub(crate) use target::{Target, parse_target};
+pub(crate) use target::{Target, bracket_ipv6, parse_target, parse_url};

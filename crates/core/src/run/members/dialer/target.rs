@@ -2,6 +2,8 @@
 
 use banquet_sdk::{Error, Peer, Result};
 
+use crate::plan::url::{RequestUrl, UrlError};
+
 /// Where an URL leads: the member itself, or another host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Target {
@@ -32,36 +34,38 @@ pub(super) fn is_loopback(host: &str) -> bool {
         || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
 }
 
-/// Reads `http://HOST[:PORT][/PATH]`, `:PORT[/PATH]` or `/PATH`.
+/// Whether `host` is an IPv6 address that has a meaning only on a member or in the cluster's network.
+pub(super) fn is_private_ipv6(host: &str) -> bool {
+    host.parse::<std::net::Ipv6Addr>()
+        .is_ok_and(|address| address.is_loopback() || address.is_unique_local())
+}
+
+/// `host` as a URL has it.
+pub(crate) fn bracket_ipv6(host: &str) -> String {
+    if host.contains(':') && !host.starts_with('[') {
+        format!("[{host}]")
+    } else {
+        host.to_owned()
+    }
+}
+
+impl From<&RequestUrl> for Target {
+    fn from(url: &RequestUrl) -> Self {
+        Self {
+            host: url.host.clone(),
+            port: url.port,
+            path: url.path.clone(),
+        }
+    }
+}
+
+pub(crate) fn parse_url(url: &str) -> Result<RequestUrl> {
+    RequestUrl::parse(url)
+        .map_err(|error| Error::config("/http", error.describe(url)).hint(UrlError::HINT))
+}
+
 pub(crate) fn parse_target(url: &str) -> Result<Target> {
-    let wrong = |why: &str| {
-        Error::config("/http", format!("{url:?} is no URL to wait for: {why}"))
-            .hint("Write `http://HOST:PORT/PATH`, or the member's own part of it: `:PORT/PATH`.")
-    };
-    if url.starts_with("https://") {
-        return Err(wrong("https is not spoken"));
-    }
-    let rest = url.strip_prefix("http://").unwrap_or(url);
-    let (authority, path) = match rest.find('/') {
-        Some(slash) => rest.split_at(slash),
-        None => (rest, "/"),
-    };
-    let (host, port) = match authority.rsplit_once(':') {
-        Some((host, port)) => (
-            host,
-            port.parse().map_err(|_| wrong("its port is no number"))?,
-        ),
-        None => (authority, 80),
-    };
-    let absolute = url.starts_with("http://");
-    if absolute == host.is_empty() {
-        return Err(wrong("its host is missing, or `http://` is"));
-    }
-    Ok(Target {
-        host: absolute.then(|| host.into()),
-        port,
-        path: path.into(),
-    })
+    Ok(Target::from(&parse_url(url)?))
 }
 
 #[cfg(test)]
@@ -69,39 +73,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_lead_to_the_member_or_elsewhere() {
-        let of = |host: Option<&str>, port, path: &str| Target {
-            host: host.map(str::to_owned),
-            port,
-            path: path.into(),
-        };
-        assert_eq!(
-            parse_target(":8080/health").unwrap(),
-            of(None, 8080, "/health")
-        );
-        assert_eq!(
-            parse_target("/health?x=1").unwrap(),
-            of(None, 80, "/health?x=1")
-        );
-        assert_eq!(
-            parse_target("http://10.0.0.2").unwrap(),
-            of(Some("10.0.0.2"), 80, "/")
-        );
-        assert_eq!(
-            parse_target("http://lb:81/a").unwrap(),
-            of(Some("lb"), 81, "/a")
-        );
+    fn member_recognises_its_name_and_address() {
         let member = Peer {
             suite: "lb".into(),
             address: Some("10.0.0.2".into()),
             ..Peer::default()
         };
-        for own in ["http://lb:81/a", "http://10.0.0.2:81/a"] {
-            let target = parse_target(own).unwrap().seen_by(&member);
-            assert_eq!(target, of(None, 81, "/a"));
-        }
-        for wrong in ["https://lb/", "lb/", ":x/", "http:///"] {
-            assert!(parse_target(wrong).is_err(), "{wrong}");
-        }
+        let host = |url| parse_target(url).unwrap().seen_by(&member).host;
+        assert_eq!(host("http://lb:81/a"), None);
+        assert_eq!(host("http://10.0.0.2:81/a"), None);
+        assert_eq!(host("http://db/").as_deref(), Some("db"));
     }
 }

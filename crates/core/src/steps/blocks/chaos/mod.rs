@@ -23,7 +23,7 @@ impl Declare for ChaosStep {
     const FORM: Form = Form {
         meaning: "Sets random faults and undoes them. The same seed gives the same schedule, and \
                   `kitchen plan` prints it. The keys of the faults stand beside `faults`.",
-        example: "- chaos: {faults: [kill, pause], members: [web*], every: 10s, for: 2m, min_in_service: 1}",
+        example: "- during:\n    heartbeat: {http: \"http://web1:8080/\", every: 100ms, max_outage: 30s}\n  steps:\n  - chaos: {faults: [kill, pause], members: [web1], every: 10s, for: 2m, min_in_service: 0}",
         block_keys: keys! {
             /// Sets random faults.
             chaos: Named("Chaos", &Object(keys::CHAOS_KEYS));

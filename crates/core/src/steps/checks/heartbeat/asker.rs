@@ -62,6 +62,13 @@ fn ask() -> io::Result<()> {
         Some(text) => Some(probe::pattern(text).map_err(std::io::Error::other)?),
         None => None,
     };
+    if let Some(encryption) = task
+        .http
+        .as_ref()
+        .and_then(|http| http.question.encryption.as_ref())
+    {
+        encryption.preload().map_err(io::Error::other)?;
+    }
     let task = Arc::new((task, body));
     let (wake, woken) = mpsc::channel();
     std::thread::spawn(move || {

@@ -12,8 +12,9 @@ use super::asker::Http;
 use super::pace::{self, Reply};
 use super::record::Record;
 use crate::matrix::Heartbeat;
-use crate::step::dialer::Target;
+use crate::step::dialer::{Target, bracket_ipv6};
 use crate::step::*;
+use crate::steps::checks::http::Question;
 
 /// Runs `exec` at fixed moments, however long each takes.
 pub(super) async fn ask_by_command(
@@ -53,11 +54,67 @@ pub(super) fn request_command(
     target: &Target,
     http: Option<&Http>,
     timeout: Duration,
-) -> String {
-    match shell {
+) -> Result<Exec, Failure> {
+    let mut exec = Exec::new(match shell {
         Shell::Posix => asking(target, http, timeout),
-        Shell::PowerShell => asking_by_powershell(target, http),
+        Shell::PowerShell => asking_by_powershell(target, http, timeout),
+    });
+    let Some(Http { question, .. }) = http else {
+        return Ok(exec);
+    };
+    // The text of a command can reach a log.
+    if let Some(credentials) = &question.authorization {
+        exec = exec.var("KITCHEN_AUTHORIZATION", credentials);
     }
+    if let Some(file) = ca_file(question) {
+        let authorities = std::fs::read_to_string(file)?;
+        exec = match shell {
+            // A bundle can be too long for a variable.
+            Shell::Posix => exec.stdin(authorities),
+            Shell::PowerShell => exec.var("KITCHEN_AUTHORITIES", authorities),
+        };
+    }
+    Ok(exec)
+}
+
+fn ca_file(question: &Question) -> Option<&std::path::Path> {
+    question.encryption.as_ref()?.ca_file.as_deref()
+}
+
+/// The arguments of curl, without the credentials and the file of authorities.
+fn curl_arguments(target: &Target, question: &Question, timeout: Duration) -> Vec<String> {
+    let mut words = vec![
+        "-gsS".into(),
+        "-m".into(),
+        timeout.as_secs_f64().to_string(),
+    ];
+    match question.method.as_str() {
+        "HEAD" => words.push("--head".into()),
+        method => words.extend(["-X".into(), method.into()]),
+    }
+    words.extend(["-w".into(), r"\n%{http_code}".into()]);
+    let mut host = target.host.as_deref().unwrap_or("127.0.0.1");
+    let mut scheme = "http";
+    if let Some(encryption) = &question.encryption {
+        scheme = "https";
+        words.extend(encryption.insecure.then(|| "-k".into()));
+        // The dialer may have replaced the name that the certificate has.
+        let is_address = |text: &str| text.parse::<std::net::IpAddr>().is_ok();
+        if is_address(host) && !is_address(&encryption.server_name) {
+            words.extend([
+                "--resolve".into(),
+                format!("{}:{}:{host}", encryption.server_name, target.port),
+            ]);
+            host = &encryption.server_name;
+        }
+    }
+    words.push(format!(
+        "{scheme}://{}:{}{}",
+        bracket_ipv6(host),
+        target.port,
+        question.path
+    ));
+    words
 }
 
 /// The question as a command for a member whose network no words lead into: `curl` asks HTTP, `nc`
@@ -78,13 +135,20 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
         );
     };
     let question = &http.question;
-    let url = format!("http://{host}:{port}{}", question.path);
-    let url = shell_words::quote(&url);
-    let method = match question.method.as_str() {
-        "HEAD" => "--head".into(),
-        method => format!("-X {}", shell_words::quote(method)),
-    };
-    let ask = format!("curl -sS -m {seconds} {method} -w '\\n%{{http_code}}' {url}");
+    let mut ask = format!(
+        "curl {}",
+        shell_words::join(curl_arguments(target, question, timeout))
+    );
+    if question.authorization.is_some() {
+        ask = format!(
+            r#"printf 'header = "Authorization: %s"' "$KITCHEN_AUTHORIZATION" | {ask} -K -"#
+        );
+    }
+    if ca_file(question).is_some() {
+        ask = format!(
+            r#"ca=$(mktemp) && trap 'rm -f "$ca"' EXIT && cat >"$ca" && {ask} --cacert "$ca""#
+        );
+    }
     let status = match http.status {
         Some(status) => format!("[ \"$code\" = {status} ]"),
         None => "[ \"$code\" -ge 100 ] && [ \"$code\" -lt 400 ]".into(),
@@ -102,12 +166,15 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
 }
 
 /// The question as a command for a member with Windows.
-fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
+fn asking_by_powershell(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
     let host = target.host.as_deref().unwrap_or("127.0.0.1");
-    let http = http.map(|it| {
-        let (method, path) = (&it.question.method, &it.question.path);
-        json!({"method": method, "path": path, "status": it.status, "body": it.body})
-    });
+    let http = http.map(|Http { question, status, body }| json!({
+            "method": question.method,
+            "url": format!("http://{}:{}{}", bracket_ipv6(host), target.port, question.path),
+            "curl": question.encryption.is_some().then(|| curl_arguments(target, question, timeout)),
+            "status": status,
+            "body": body,
+}));
     powershell::script(
         include_str!("ask.ps1"),
         &json!({"host": host, "port": target.port, "http": http}),
@@ -118,7 +185,6 @@ fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
 mod tests {
     use super::*;
     use crate::step::dialer::parse_target;
-    use crate::steps::checks::http::Question;
 
     #[test]
     fn questions_become_commands_of_a_member() {
@@ -130,6 +196,8 @@ mod tests {
                 method: "HEAD".into(),
                 host: "lb".into(),
                 path: "/x".into(),
+                authorization: None,
+                encryption: None,
             },
             status: Some(204),
             body: Some("^it's".into()),

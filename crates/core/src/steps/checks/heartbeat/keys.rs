@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::matrix::{Heartbeat, Probe};
 use crate::step::*;
 use crate::steps::checks::http::{HTTP_BODY, HTTP_STATUS};
+use crate::steps::checks::https::{CA_FILE, INSECURE, Trust};
 
 pub(super) const KEYS: &[Key] = keys! {
     /// A URL that must answer.
@@ -13,7 +14,7 @@ pub(super) const KEYS: &[Key] = keys! {
         url: Text, required;
         /// The method.
         method: Text, default "GET";
-        HTTP_STATUS; HTTP_BODY;
+        HTTP_STATUS; HTTP_BODY; CA_FILE; INSECURE;
     })]);
     /// `HOST:PORT` that must accept connections.
     tcp: Text;
@@ -45,8 +46,11 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const PROBES: [&str; 3] = key_names(KEYS);
 
 /// The settings of a heartbeat.
-pub(super) fn read_heartbeat(fields: &mut Fields<'_, '_>) -> Result<Heartbeat, Incomplete> {
-    let probe = read_probe(fields)?;
+pub(super) fn read_heartbeat(
+    fields: &mut Fields<'_, '_>,
+    trust: &mut Trust,
+) -> Result<Heartbeat, Incomplete> {
+    let probe = read_probe(fields, trust)?;
     let every = fields.duration("every").unwrap_or(Duration::from_secs(1));
     if every < Duration::from_micros(100) {
         return Err(incomplete(
@@ -80,13 +84,13 @@ pub(super) fn read_heartbeat(fields: &mut Fields<'_, '_>) -> Result<Heartbeat, I
     })
 }
 
-fn read_probe(fields: &mut Fields<'_, '_>) -> Result<Probe, Incomplete> {
+fn read_probe(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Result<Probe, Incomplete> {
     let given: Vec<_> = PROBES
         .into_iter()
         .filter(|key| fields.take(key).is_some())
         .collect();
     let probe = match given.as_slice() {
-        ["http"] => read_http(fields),
+        ["http"] => read_http(fields, trust),
         ["tcp"] => fields.text("tcp").map(Probe::Tcp),
         ["exec"] => fields.command("exec").map(Probe::Exec),
         _ => None,
@@ -99,7 +103,7 @@ fn read_probe(fields: &mut Fields<'_, '_>) -> Result<Probe, Incomplete> {
     })
 }
 
-fn read_http(fields: &mut Fields<'_, '_>) -> Option<Probe> {
+fn read_http(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Option<Probe> {
     if fields.take("http")?.as_map().is_none() {
         return Some(Probe::Http {
             url: fields.text("http")?,
@@ -113,6 +117,7 @@ fn read_http(fields: &mut Fields<'_, '_>) -> Option<Probe> {
     let method = inner.text("method");
     let status = inner.number("status");
     let body = inner.pattern("body");
+    *trust = Trust::read(&mut inner);
     inner.finish("`http`");
     Some(Probe::Http {
         url: url?,

@@ -18,7 +18,9 @@ pub(super) use send::ask_once;
 use banquet_sdk::wording::time;
 
 use super::http::find_target;
+use super::https::Trust;
 use crate::matrix::{Heartbeat, Probe};
+use crate::plan::url::RequestUrl;
 use crate::step::*;
 use crate::timeline::{Availability, Observed};
 use crate::verdict::rules::heartbeat::{claimed_outage, demands, find_blind_stalls, find_unsteady};
@@ -27,6 +29,7 @@ use crate::verdict::rules::statistics::Statistics;
 
 pub(crate) struct HeartbeatStep {
     pub beat: Heartbeat,
+    pub trust: Trust,
 }
 
 impl Declare for HeartbeatStep {
@@ -50,7 +53,8 @@ impl Declare for HeartbeatStep {
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
         draft.from = fields.text("from");
-        let beat = keys::read_heartbeat(fields)?;
+        let mut trust = Trust::default();
+        let beat = keys::read_heartbeat(fields, &mut trust)?;
         if beat.count.is_none() {
             if !draft.is_beside && draft.options.timeout.is_none() {
                 return Err(incomplete(
@@ -60,7 +64,7 @@ impl Declare for HeartbeatStep {
             }
             draft.remove_common_limit();
         }
-        Ok(Self { beat })
+        Ok(Self { beat, trust })
     }
 }
 
@@ -108,6 +112,31 @@ impl Describe for HeartbeatStep {
         }
     }
 
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        match &self.beat.probe {
+            Probe::Http { url, .. } => {
+                let parsed = self.trust.require_url(url, requirements);
+                if requirements.member.is_none()
+                    && parsed.is_some_and(|parsed| parsed.host.is_none())
+                {
+                    requirements.refuse_file(
+                        format!("heartbeat: {url} has no host"),
+                        "Write `http://SUITE:PORT/PATH`.",
+                    );
+                }
+            }
+            Probe::Tcp(address) => {
+                if let Some(Err(error)) = RequestUrl::parse_template(&format!("http://{address}")) {
+                    requirements.refuse_file(
+                        format!("heartbeat: {address:?} is not a valid address: {error}"),
+                        "Write `tcp: HOST:PORT`.",
+                    );
+                }
+            }
+            Probe::Exec(_) => {}
+        }
+    }
+
     fn command(&self) -> Option<UserCommand<'_>> {
         match &self.beat.probe {
             Probe::Exec(line) => Some(UserCommand {
@@ -135,7 +164,10 @@ impl Execute for HeartbeatStep {
         let mut record = Record::new(cx, statistics);
         let (began, outer) = (record.began, scope.enough.clone().unwrap_or_default());
         let mut sent = scope
-            .limit(&cx.step.text, send::ask_until_end(cx, beat, &mut record))
+            .limit(
+                &cx.step.text,
+                send::ask_until_end(cx, beat, &self.trust, &mut record),
+            )
             .await;
         if record.statistics.lost() > 0 {
             sent = cx.cluster().check_infrastructure().await.and(sent);

@@ -4,7 +4,6 @@ use std::ffi::OsString;
 use std::process::Stdio;
 use std::time::Duration;
 
-use banquet_sdk::Exec;
 use banquet_sdk_tools::process;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -16,16 +15,18 @@ use super::relay::RelayedRequest;
 use super::restart::Period;
 use crate::event::Sample;
 use crate::matrix::{Heartbeat, Probe};
-use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target};
+use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target, parse_url};
 use crate::step::probe::Seen;
 use crate::step::*;
 use crate::steps::checks::http::{self, Question};
+use crate::steps::checks::https::Trust;
 
 /// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is
 /// lost, or losses recur, it goes on until the service is back or cannot pass any more.
 pub(super) async fn ask_until_end(
     cx: StepContext<'_>,
     beat: &Heartbeat,
+    trust: &Trust,
     record: &mut Record<'_>,
 ) -> Result<(), Failure> {
     let StepContext { step, scope, .. } = cx;
@@ -50,7 +51,7 @@ pub(super) async fn ask_until_end(
     tokio::select! {
         biased;
         () = signal_end => {}
-        asked = asked(cx.within(&inner), beat, record) => asked?,
+        asked = asked(cx.within(&inner), beat, trust, record) => asked?,
     }
     let statistics = &record.statistics;
     let is_down = statistics.is_last_lost()
@@ -68,6 +69,7 @@ pub(super) async fn ask_until_end(
             count: None,
             ..beat.clone()
         },
+        trust,
         record,
     )
     .await
@@ -84,11 +86,11 @@ pub(crate) async fn ask_once(
         RequestPath::Process { words, address } => (words, address),
         RequestPath::Relay { relay, address } => {
             let request = RelayedRequest::new(address, Some(http), timeout)?;
-            return Ok(request.send(&*relay).await?.error.map(Seen::no));
+            return Ok(request.send(&relay).await?.error.map(Seen::no));
         }
         RequestPath::Command { runner, target } => {
-            let line = request_command(from.instance.shell(), &target, Some(&http), timeout);
-            return Ok(runner.ask(Exec::new(line), timeout).await.err());
+            let exec = request_command(from.instance.shell(), &target, Some(&http), timeout)?;
+            return Ok(runner.ask(exec, timeout).await.err());
         }
     };
     let task = Task {
@@ -121,12 +123,13 @@ pub(crate) async fn ask_once(
 async fn asked(
     cx: StepContext<'_>,
     beat: &Heartbeat,
+    trust: &Trust,
     record: &mut Record<'_>,
 ) -> Result<(), Failure> {
     let (scope, from) = (cx.scope, cx.member());
     let mut next = Some(Period::new(beat.clone(), record, scope));
     let dialer = cx.dialer();
-    let mut request = expand_probe(cx, beat)?;
+    let mut request = expand_probe(cx, beat, trust)?;
     let destination = match request {
         Request::Command(_) => Destination::any_member(),
         Request::Network(..) => Destination::default(),
@@ -141,7 +144,7 @@ async fn asked(
         }
         next = period.next(record, scope);
         // Expressions fail while a member that they name is destroyed.
-        request = expand_probe(cx, beat).unwrap_or(request);
+        request = expand_probe(cx, beat, trust).unwrap_or(request);
     }
     Ok(())
 }
@@ -156,10 +159,10 @@ fn name_silencing_step(cx: StepContext<'_>, failure: Failure) -> Failure {
 /// A probe with its expressions replaced.
 enum Request {
     Command(String),
-    Network(Target, Option<Http>),
+    Network(Target, Option<Box<Http>>),
 }
 
-fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat) -> Result<Request, Failure> {
+fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat, trust: &Trust) -> Result<Request, Failure> {
     let text = |text: &str| cx.expand(text);
     let (target, http) = match &beat.probe {
         Probe::Exec(line) => {
@@ -177,12 +180,11 @@ fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat) -> Result<Request, Failur
             status,
             body,
         } => {
-            let target =
-                parse_target(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+            let url = parse_url(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+            let target = Target::from(&url);
             let question = Question {
                 method: method.clone(),
-                host: target.host_name().into(),
-                path: target.path.clone(),
+                ..Question::get(cx, &url, &target, trust)?
             };
             let body = body.as_deref().map(text).transpose()?;
             if let Some(body) = &body {
@@ -193,7 +195,7 @@ fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat) -> Result<Request, Failur
                 status: *status,
                 body,
             };
-            (target, Some(http))
+            (target, Some(Box::new(http)))
         }
     };
     Ok(Request::Network(target, http))
@@ -215,7 +217,7 @@ async fn ask_for_period<'a>(
             let exec = runner.check_command(&runner.prepare(line)?, shell);
             return ask_by_command(&runner, &exec, beat, record, scope).await;
         }
-        Request::Network(target, http) => (target, http.clone()),
+        Request::Network(target, http) => (target, http.as_deref().cloned()),
     };
     match dialer.find_path(from, target, destination, scope).await? {
         RequestPath::Process { words, address } => {
@@ -234,8 +236,7 @@ async fn ask_for_period<'a>(
             request.repeat(relay, beat, record, scope).await
         }
         RequestPath::Command { runner, target } => {
-            let line = request_command(shell, &target, http.as_ref(), beat.timeout);
-            let exec = Exec::new(runner.prepare(&line)?);
+            let exec = request_command(shell, &target, http.as_ref(), beat.timeout)?;
             ask_by_command(&runner, &exec, beat, record, scope).await
         }
     }

@@ -1,8 +1,11 @@
 //! Reads and describes the condition of a `wait`.
 
+use serde::{Deserialize, Serialize};
+
 use super::service::Goal;
 use crate::matrix::Condition;
 use crate::step::*;
+use crate::steps::checks::https::Trust;
 
 pub(super) const CONDITIONS: &[&str] = &[
     "port",
@@ -14,6 +17,44 @@ pub(super) const CONDITIONS: &[&str] = &[
     "ports",
     "exit_code",
 ];
+
+/// The keys for which the released `Condition` has no place.
+#[derive(PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum AddedKeys {
+    Service(Goal),
+    Https(Trust),
+}
+
+impl Default for AddedKeys {
+    fn default() -> Self {
+        Self::Service(Goal::default())
+    }
+}
+
+impl AddedKeys {
+    pub fn new(goal: Goal, trust: Trust) -> Self {
+        if trust == Trust::default() {
+            Self::Service(goal)
+        } else {
+            Self::Https(trust)
+        }
+    }
+
+    pub fn goal(&self) -> Goal {
+        match self {
+            Self::Service(goal) => *goal,
+            Self::Https(_) => Goal::default(),
+        }
+    }
+
+    pub fn trust(&self) -> Trust {
+        match self {
+            Self::Service(_) => Trust::default(),
+            Self::Https(trust) => trust.clone(),
+        }
+    }
+}
 
 pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {
     match condition {
@@ -44,6 +85,7 @@ pub(super) fn read_goal(fields: &mut Fields<'_, '_>) -> Goal {
 pub(super) fn read_condition(
     suite: &str,
     fields: &mut Fields<'_, '_>,
+    trust: &mut Trust,
 ) -> Result<Condition, Incomplete> {
     let given: Vec<_> = CONDITIONS
         .iter()
@@ -68,8 +110,18 @@ pub(super) fn read_condition(
         "port" => fields.port("port").map(Condition::Port),
         "command" => fields.command("command").map(Condition::Command),
         "file" => fields.text("file").map(Condition::File),
-        "http" => read_http(fields),
+        "http" => read_http(fields, trust),
         "exit_code" => Some(Condition::Command(String::new())),
+        "ports"
+            if fields.take(one).is_some_and(|node| {
+                node.as_list().is_some() || node.to_json().as_u64() > Some(1)
+            }) =>
+        {
+            return Err(incomplete(
+                "`ports` takes no numbers",
+                "write `port: NUMBER`, with one step for each port",
+            ));
+        }
         "healthy" | "ports" if fields.flag(one) => Some(Condition::Command(String::new())),
         "healthy" | "ports" => {
             return Err(incomplete(
@@ -92,7 +144,7 @@ pub(super) fn read_condition(
     })
 }
 
-fn read_http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+fn read_http(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Option<Condition> {
     if fields.take("http")?.as_map().is_none() {
         return Some(Condition::Http {
             url: fields.text("http")?,
@@ -104,6 +156,7 @@ fn read_http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
     let url = inner.text("url");
     let status = inner.number("status");
     let body = inner.pattern("body");
+    *trust = Trust::read(&mut inner);
     inner.finish("`http`");
     Some(Condition::Http {
         url: url?,

@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 
-use self::condition::{CONDITIONS, describe_condition, read_condition, read_goal};
+use self::condition::{AddedKeys, CONDITIONS, describe_condition, read_condition, read_goal};
 use self::service::Goal;
 use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
+use super::https::{CA_FILE, INSECURE, Trust};
 use crate::matrix::Condition;
 use crate::step::*;
 use crate::verdict::rules::stalls;
@@ -21,7 +22,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Wait {
     pub condition: Condition,
-    pub goal: Goal,
+    pub added: AddedKeys,
     pub interval: Duration,
 }
 
@@ -37,7 +38,7 @@ impl Declare for Wait {
             http: Either(&[Text, Object(keys! {
                 /// The URL, or the member's part of one: `/health` (port 80), `:8080/health`.
                 url: Text, required;
-                HTTP_STATUS; HTTP_BODY;
+                HTTP_STATUS; HTTP_BODY; CA_FILE; INSECURE;
             })]);
             /// Until this shell command exits with 0.
             command: Text;
@@ -87,9 +88,10 @@ impl Declare for Wait {
                 ));
             }
         }
+        let mut trust = Trust::default();
         Ok(Self {
-            condition: read_condition(draft.operand, fields)?,
-            goal: read_goal(fields),
+            condition: read_condition(draft.operand, fields, &mut trust)?,
+            added: AddedKeys::new(read_goal(fields), trust),
             interval: fields
                 .span("interval")
                 .unwrap_or(Duration::from_millis(500)),
@@ -101,13 +103,13 @@ impl Describe for Wait {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
         match &self.condition {
             Condition::Command(command) if !command.is_empty() => title.shorten(command),
-            condition => describe_condition(condition, self.goal),
+            condition => describe_condition(condition, self.added.goal()),
         }
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
         let (condition, interval) = (
-            describe_condition(&self.condition, self.goal),
+            describe_condition(&self.condition, self.added.goal()),
             time(self.interval),
         );
         planned.describe_member(|_| format!("{condition}, asked every {interval}"))
@@ -125,6 +127,9 @@ impl Describe for Wait {
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
+        if let Condition::Http { url, .. } = &self.condition {
+            self.added.trust().require_url(url, requirements);
+        }
         if self.condition.is_of_service()
             && let Some((step, member)) = requirements.step.zip(requirements.member)
             && let Ok(driver) = requirements.registry().driver(&member.driver.name)
@@ -166,7 +171,7 @@ impl Describe for Wait {
     }
 
     fn awaits_exit(&self) -> bool {
-        matches!(self.goal, Goal::ExitCode(_))
+        matches!(self.added.goal(), Goal::ExitCode(_))
     }
 
     fn awaited_log(&self) -> Option<&str> {
@@ -183,12 +188,12 @@ impl Wait {
             Box::pin(service::wait_for_service(
                 cx,
                 &self.condition,
-                self.goal,
+                self.added.goal(),
                 self.interval,
             ))
             .await
         } else {
-            poll::wait(cx, &self.condition, self.interval).await
+            poll::wait(cx, &self.condition, &self.added.trust(), self.interval).await
         }
     }
 

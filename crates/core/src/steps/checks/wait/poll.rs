@@ -10,11 +10,12 @@ use tokio::time::Instant;
 
 use super::listeners::is_loopback_only;
 use crate::matrix::Condition;
-use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_target};
+use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_url};
 use crate::step::probe::{Seen, last_line};
 use crate::step::*;
 use crate::steps::checks::heartbeat::{Http, ask_once};
 use crate::steps::checks::http::{self, Question, check_answer};
+use crate::steps::checks::https::Trust;
 
 /// The time for the first look. It doubles after each look that gets no answer: the machine may be
 /// slow, and not stuck.
@@ -30,12 +31,13 @@ const NEW_LINE_LIMIT: Duration = Duration::from_secs(5);
 pub(crate) async fn wait(
     cx: StepContext<'_>,
     condition: &Condition,
+    trust: &Trust,
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
     wait_until_on(cx, machine).await?;
     let addresses = cx.dialer().snapshot_addresses();
-    let wanted = Wanted::new(cx, machine, condition).await?;
+    let wanted = Wanted::new(cx, machine, condition, trust).await?;
     let connecting = scope
         .limit(
             &step.text,
@@ -64,6 +66,7 @@ pub(crate) async fn wait(
         cx,
         machine,
         condition,
+        trust,
         link,
         wanted,
         addresses,
@@ -112,6 +115,7 @@ enum Wanted {
     Http {
         host: HostKind,
         target: Target,
+        question: Box<Question>,
         status: Option<u16>,
         body: Option<regex::Regex>,
     },
@@ -140,6 +144,7 @@ impl Wanted {
         cx: StepContext<'_>,
         machine: &Machine<'_>,
         condition: &Condition,
+        trust: &Trust,
     ) -> Result<Self, Failure> {
         let (StepContext { step, scope, .. }, member) = (cx, machine.member);
         let text = |text: &str| cx.expand(text);
@@ -150,10 +155,11 @@ impl Wanted {
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
             Condition::Http { url, status, body } => {
-                let target = parse_target(&text(url)?)
-                    .map_err(|it| Failure::of(Cause::Config, it))?
-                    .seen_by(&member.peer());
+                let url =
+                    parse_url(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+                let target = Target::from(&url).seen_by(&member.peer());
                 Self::Http {
+                    question: Box::new(Question::get(cx, &url, &target, trust)?),
                     host: cx
                         .dialer()
                         .classify_host(member, &machine.work, &target, scope)
@@ -198,6 +204,7 @@ struct Waiter<'a> {
     cx: StepContext<'a>,
     machine: &'a Machine<'a>,
     condition: &'a Condition,
+    trust: &'a Trust,
     link: Link<'a>,
     wanted: Wanted,
     /// The addresses with which `wanted` was expanded.
@@ -304,7 +311,7 @@ impl Waiter<'_> {
             self.addresses = addresses;
             return;
         }
-        let wanted = Wanted::new(self.cx, self.machine, self.condition);
+        let wanted = Wanted::new(self.cx, self.machine, self.condition, self.trust);
         // Expressions fail while a member that they name is destroyed.
         if let Ok(wanted) = wanted.await {
             (self.wanted, self.addresses) = (wanted, addresses);
@@ -328,13 +335,13 @@ impl Waiter<'_> {
                 target,
                 status,
                 body,
+                question,
             } => {
-                let question = Question::get(target.host_name(), &target.path);
                 let stream = match self.link.open_channel(*host, target).await? {
                     Channel::Stream(stream) => stream,
                     Channel::Path(path) => {
                         let http = Http {
-                            question: question.clone(),
+                            question: Question::clone(question),
                             status: *status,
                             body: body.as_ref().map(|it| it.as_str().to_owned()),
                         };
@@ -347,7 +354,7 @@ impl Waiter<'_> {
                         }
                     }
                 };
-                let answer = async { http::ask(stream?, &question).await }.await;
+                let answer = async { http::ask(stream?, question).await }.await;
                 answer
                     .map_or_else(
                         |error| Some(error.message),

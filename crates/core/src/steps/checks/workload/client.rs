@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, wording};
+use banquet_sdk_tools::shell::unlisted;
 use banquet_sdk_tools::tasks;
 use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
@@ -93,13 +94,16 @@ pub(super) async fn run(
         }),
         AtomicBool::new(false),
     );
-    let exec = Exec::new(shell_words::join([
-        "sh",
-        "-c",
-        include_str!("client.sh"),
-        "kitchen-workload",
-        command,
-    ]));
+    let script = format!(
+        "set -- {}\n{}",
+        shell_words::quote(&unlisted::in_new_shell(command)),
+        include_str!("client.sh")
+    );
+    // Faults spare the shell with this name.
+    let exec = Exec::new(format!(
+        "{} kitchen-workload",
+        unlisted::in_new_shell(&script)
+    ));
     let end = async {
         end_of_input.cancelled().await;
         for is_second in [false, true] {

@@ -5,7 +5,8 @@ holder=$!
 exec <"$pipe"
 rm "$pipe"
 echo "kitchen-workload $holder $$"
-PYTHONUNBUFFERED=1 sh -c "$1"
+export PYTHONUNBUFFERED=1
+eval "$1"
 code=$?
 kill "$holder" 2>/dev/null
 exit "$code"

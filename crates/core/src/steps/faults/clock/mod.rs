@@ -30,7 +30,7 @@ impl Declare for Clock {
             strobe: DURATION, default "it jumps once";
             FOR;
         },
-        example: "- {step: clock db, by: 90s, for: 5s}",
+        example: "- during: {step: clock db, by: 90s}\n  steps: [verify db]",
         needs: Some("by: 90s"),
         ..Form::fault("clock MEMBERS")
     };

@@ -23,7 +23,7 @@ impl Declare for Fill {
             free: TEXT_OR_NUMBER, default "0";
             FOR;
         },
-        example: "- {step: fill db, path: /data, for: 5s}",
+        example: "- during: {step: fill db, path: /data}\n  steps: [verify db]",
         needs: Some("path: /data"),
         ..Form::fault("fill MEMBERS")
     };

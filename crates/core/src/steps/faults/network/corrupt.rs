@@ -14,7 +14,7 @@ impl Declare<Box<dyn Fault>> for Corrupt {
     const FORM: Form = Form {
         meaning: "Changes one bit in packets to peers, or only `A | B` or `A > B`.",
         declared_keys: keys! { PERCENT; PORT; FOR; },
-        example: "- {step: corrupt db, percent: 10, for: 5s}",
+        example: "- during: {step: corrupt db, percent: 10}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("percent: 10"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("corrupt MEMBERS")

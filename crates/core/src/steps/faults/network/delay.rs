@@ -25,7 +25,7 @@ impl Declare<Box<dyn Fault>> for Delay {
             jitter: DURATION, default "0";
             PORT; FOR;
         },
-        example: "- step: delay db\n  by: 100ms\n  jitter: 10ms",
+        example: "- during: {step: delay db, by: 100ms, jitter: 10ms}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("by: 100ms"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("delay MEMBERS")

@@ -16,7 +16,7 @@ impl Declare<Box<dyn Fault>> for Dns {
             port: Either(&[TEXT_OR_NUMBER, List(&TEXT_OR_NUMBER)]), default "53";
             FOR;
         },
-        example: "- {step: dns db, for: 5s}",
+        example: "- during: dns db\n  steps: [verify db]   # a gate fails unless db asks a name server for it",
         ..Form::fault("dns MEMBERS")
     };
 

@@ -15,7 +15,7 @@ impl Declare<Box<dyn Fault>> for Loss {
     const FORM: Form = Form {
         meaning: "Loses packets between members and their peers, or only `A | B` or `A > B`.",
         declared_keys: keys! { PERCENT; PORT; FOR; },
-        example: "- step: drop db\n  percent: 30",
+        example: "- during: {step: drop db, percent: 30}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("percent: 30"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("drop MEMBERS")

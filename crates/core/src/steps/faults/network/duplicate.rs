@@ -14,7 +14,7 @@ impl Declare<Box<dyn Fault>> for Duplicate {
     const FORM: Form = Form {
         meaning: "Sends packets to peers twice, or only `A | B` or `A > B`.",
         declared_keys: keys! { PERCENT; PORT; FOR; },
-        example: "- {step: duplicate db, percent: 10, for: 5s}",
+        example: "- during: {step: duplicate db, percent: 10}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("percent: 10"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("duplicate MEMBERS")

@@ -20,7 +20,7 @@ impl Declare<Box<dyn Fault>> for Limit {
             rate: TEXT_OR_NUMBER;
             PORT; FOR;
         },
-        example: "- {step: limit db, rate: 100KB, for: 5s}",
+        example: "- during: {step: limit db, rate: 100KB}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("rate: 100KB"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("limit MEMBERS")

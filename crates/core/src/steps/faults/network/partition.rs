@@ -15,7 +15,7 @@ impl Declare<Box<dyn Fault>> for Partition {
     const FORM: Form = Form {
         meaning: "Blocks the network between the groups. `A > B` blocks only one direction.",
         declared_keys: keys! { PORT; FOR; },
-        example: "- step: partition db | web1 web2\n  for: 5s",
+        example: "- during: partition db | web1 web2\n  steps: [{step: verify web1, expect_failure: true}]   # web1 must use db",
         syntax: Syntax::Groups(Sides::AtLeastTwo),
         ..Form::fault("partition MEMBERS | MEMBERS")
     };

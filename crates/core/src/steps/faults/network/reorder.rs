@@ -14,7 +14,7 @@ impl Declare<Box<dyn Fault>> for Reorder {
     const FORM: Form = Form {
         meaning: "Lets packets to peers overtake others, or only `A | B` or `A > B`.",
         declared_keys: keys! { PERCENT; PORT; FOR; },
-        example: "- {step: reorder db, percent: 10, for: 5s}",
+        example: "- during: {step: reorder db, percent: 10}\n  steps: [verify web1]   # web1 must use db",
         needs: Some("percent: 10"),
         syntax: OPTIONAL_SIDES,
         ..Form::fault("reorder MEMBERS")

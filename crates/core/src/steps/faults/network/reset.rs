@@ -12,7 +12,7 @@ impl Declare<Box<dyn Fault>> for Reset {
     const FORM: Form = Form {
         meaning: "Resets old and new TCP connections between members and their peers, or only `A | B`. With `A > B`, only A gets resets.",
         declared_keys: keys! { PORT; FOR; },
-        example: "- {step: reset db, for: 5s}",
+        example: "- during: reset db\n  steps: [{step: verify web1, expect_failure: true}]   # web1 must use db",
         syntax: OPTIONAL_SIDES,
         ..Form::fault("reset MEMBERS")
     };

@@ -25,7 +25,7 @@ impl Declare<Box<dyn Fault>> for Kill {
             silent: Flag, default "false";
             NEW_ADDRESS;
         },
-        example: "- kill web1\n- verify web2",
+        example: "- {step: kill web1, for: 2s}\n- verify web1",
         ..Form::fault("kill MEMBERS")
     };
 

@@ -11,7 +11,7 @@ impl Declare<Box<dyn Fault>> for Pause {
     const FORM: Form = Form {
         meaning: "Freezes members, or only a `process`: connections stay open, but nothing answers.",
         declared_keys: keys! { FOR; PROCESS; },
-        example: "- step: pause web*\n  for: 500ms",
+        example: "- {step: pause web*, for: 500ms}\n- verify web*",
         ..Form::fault("pause MEMBERS")
     };
 

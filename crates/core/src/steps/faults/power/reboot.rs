@@ -13,7 +13,7 @@ impl Declare for Reboot {
     const FORM: Form = Form {
         meaning: "Restarts members, reports how they ended, and waits until they are reachable and `ready`.",
         declared_keys: keys! { GRACEFUL; NEW_ADDRESS; },
-        example: "- reboot web1",
+        example: "- reboot web1\n- verify web1",
         ..Form::fault("reboot MEMBERS")
     };
 

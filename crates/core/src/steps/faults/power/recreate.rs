@@ -17,7 +17,7 @@ impl Declare for Recreate {
             /// With `false`, the new machine is left for a later `converge`.
             converge: Flag, default "true";
         },
-        example: "- recreate db\n- verify web1",
+        example: "- recreate db\n- verify db web1",
         ..Form::fault("recreate MEMBERS")
     };
 

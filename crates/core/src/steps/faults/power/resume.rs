@@ -14,7 +14,7 @@ impl Declare for Resume {
         declared_keys: keys! {
             WAIT;
         },
-        example: "- pause web1\n- resume web1",
+        example: "- pause web1\n- resume web1\n- verify web1",
         ..Form::fault("resume MEMBERS")
     };
 

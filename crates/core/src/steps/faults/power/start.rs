@@ -15,7 +15,7 @@ impl Declare for Start {
             NEW_ADDRESS;
             WAIT;
         },
-        example: "- kill web1\n- start web1",
+        example: "- kill web1\n- start web1\n- verify web1",
         ..Form::fault("start MEMBERS")
     };
 

@@ -12,7 +12,7 @@ impl Declare for Stop {
     const FORM: Form = Form {
         meaning: "Shuts members down in order, and reports how they ended.",
         declared_keys: keys! { FOR; GRACEFUL; NEW_ADDRESS; },
-        example: "- stop web1\n- start web1",
+        example: "- stop web1\n- start web1\n- verify web1",
         ..Form::fault("stop MEMBERS")
     };
 

@@ -22,7 +22,7 @@ impl Declare for Stress {
             memory: TEXT_OR_NUMBER, default "0";
             FOR;
         },
-        example: "- {step: stress db, for: 5s}",
+        example: "- during: stress db\n  steps: [verify db]",
         ..Form::fault("stress MEMBERS")
     };
 

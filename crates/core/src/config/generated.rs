@@ -25,3 +25,17 @@ pub(super) fn generated(value: &Json, span: Span) -> Node {
     };
     Node { value, span }
 }
+
+/// Appends `names` to the list or the single name at `key`.
+pub(super) fn extend_list(map: &mut Map, key: &str, names: &[&str], span: Span) {
+    let mut list = map
+        .get(key)
+        .map(|entry| entry.node.one_or_many().to_vec())
+        .unwrap_or_default();
+    list.extend(names.iter().map(|name| generated(&Json::from(*name), span)));
+    let node = Node {
+        value: Value::List(list),
+        span,
+    };
+    map.insert(key.into(), Entry { key: span, node });
+}
