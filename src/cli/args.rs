@@ -180,6 +180,8 @@ pub struct Reporting {
     /// Print details, as `-l debug` does
     #[arg(long)]
     pub verbose: bool,
+    #[command(flatten)]
+    pub display: Display,
     /// json: each event as a line of JSON, as in the record, for programs
     #[arg(long, value_enum, value_name = "FORMAT")]
     pub format: Option<Shown>,
@@ -189,6 +191,27 @@ pub struct Reporting {
     /// Write an HTML report to FILE, as one page
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub html: Option<PathBuf>,
+}
+
+// What a terminal shows of a cluster's steps.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Display {
+    /// On a terminal, `auto` shows one line for each step of a cluster, and `plain` all output
+    #[arg(
+        long,
+        value_enum,
+        value_name = "MODE",
+        env = "KITCHEN_PROGRESS",
+        hide_env = true,
+        hide_possible_values = true
+    )]
+    pub progress: Option<Progress>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Progress {
+    Auto,
+    Plain,
 }
 
 /// Forms in which a run is reported while it goes on.

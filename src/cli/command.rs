@@ -60,7 +60,8 @@ Configuration:
 For shells:
   completions, man
 
-  version, help [COMMAND|PLUGIN|STEP|WARNING|steps|faults|exit-codes]
+  version
+  help [COMMAND|PLUGIN|STEP|KEY|WARNING|keys|steps|faults|gate|exit-codes]
 
 Options:
 {options}{after-help}";
@@ -188,7 +189,7 @@ pub enum Command {
     Doctor(super::commands::doctor::Doctor),
     /// Print the version
     Version,
-    /// Explain a command, a plugin, `steps` or `exit-codes`
+    /// Explain a command, a plugin, a step, a key, a warning or the gate
     Help(super::commands::help::Help),
     /// Start a project here: write kitchen.yml; never overwrite a file
     #[command(after_long_help = examples::INIT)]

@@ -55,7 +55,7 @@ impl Loaded {
             list: loaded.warnings().cloned().collect(),
         }
         .finish(true)?;
-        Ok(loaded)
+        Ok(loaded.with_warnings_printed())
     }
 
     /// For another command than `test` that runs as a gate.

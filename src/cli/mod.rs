@@ -10,6 +10,7 @@ mod completion;
 mod error;
 mod exit;
 mod faults;
+mod idle_options;
 mod loaded;
 mod partition;
 mod prefixes;
@@ -29,7 +30,7 @@ use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
 use banquet_core::plan;
-use clap::{CommandFactory, Parser};
+use clap::{CommandFactory, FromArgMatches};
 
 use command::{Arguments, Command};
 use error::CliError;
@@ -49,7 +50,7 @@ pub use banquet_sdk_tools::os::terminal::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
-    let arguments = match Arguments::try_parse_from(spelling::rewrite(arguments)) {
+    let arguments = match parse(arguments.into_iter().collect()) {
         Ok(arguments) => arguments,
         Err(error) => {
             let error = suggestions::correct(error);
@@ -81,6 +82,18 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         error.print(None);
         error.exit
     })
+}
+
+fn parse(words: Vec<OsString>) -> Result<Arguments, clap::Error> {
+    if prefixes::command_position(&words, 1).is_some_and(|position| words[position] == "run") {
+        terminal::mask::note(
+            "$$$$$$ `kitchen run` is short for `kitchen runs`, which only lists earlier runs. `kitchen test` runs the tests.",
+        );
+    }
+    let mut matches = Arguments::command().try_get_matches_from(spelling::rewrite(words))?;
+    idle_options::warn(&matches);
+    Arguments::from_arg_matches_mut(&mut matches)
+        .map_err(|error| error.format(&mut Arguments::command()))
 }
 
 fn run(arguments: Arguments) -> Result<Exit, CliError> {

@@ -20,7 +20,7 @@ use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
-use crate::cli::terminal::{places, show};
+use crate::cli::terminal::{mask, places, show};
 use crate::cli::{approval, provenance, records};
 use crate::report::compose::ComposeScreen;
 use crate::report::merge::store_attempt;
@@ -36,6 +36,8 @@ pub struct Run {
     pub out: Box<dyn Write + Send>,
     /// The options that leave out a part of the test, for the record.
     partial: Vec<String>,
+    /// Whether a terminal may show one row for each step of a cluster.
+    folds_steps: bool,
     /// The user who asked the server for it.
     by: Option<String>,
 }
@@ -105,6 +107,7 @@ impl Run {
             out: Box::new(io::stdout()),
             partial: Vec::new(),
             by: None,
+            folds_steps: false,
         }
     }
 
@@ -119,6 +122,9 @@ impl Run {
         let selection = loaded.choose_for(command, &act.names)?;
         let shard = pace.split.shard(&selection);
         let selection = pace.split.of(selection)?;
+        if selection.is_empty() && shard.is_some() {
+            mask::note(&format!("-----> {}", report::EMPTY_PART));
+        }
         if matches!(command, Command::Test | Command::Verify) && act.names.are_all() {
             loaded.print_left_out();
         }
@@ -129,6 +135,12 @@ impl Run {
         run.options.require_tests = require_tests || (plan_options.gate && has_tests);
         run.options.gate = plan_options.gate;
         run.control.shard = shard;
+        run.folds_steps = !selection.clusters.is_empty()
+            && pace.reporting.display.progress != Some(args::Progress::Plain)
+            && !matches!(
+                command,
+                Command::Heal | Command::Snapshot | Command::Restore
+            );
         Ok(run)
     }
 
@@ -230,6 +242,7 @@ impl Run {
             self.report,
             compose,
             is_gate,
+            self.folds_steps,
             self.out,
             runtime.handle().clone(),
             events,

@@ -22,6 +22,8 @@ pub const SHORT: usize = 8;
 pub enum More<'a> {
     /// In the log files of this run.
     Logs,
+    /// There too, and the output of the failed step is just above.
+    Above,
     /// In its record alone: the log files ended early, or are those of later runs.
     Record {
         program: &'a str,
@@ -317,13 +319,13 @@ fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More<'
         .into_iter()
         .filter(|line| !reason.is_some_and(|it| repeats_reason(line, it)))
         .peekable();
-    if tail.peek().is_some() {
+    if tail.peek().is_some() && !matches!(more, More::Above) {
         lines.push("  Last output:".into());
         lines.extend(tail.map(|text| format!("    {}", safe(text, false)).trim_end().to_owned()));
     }
     let log = failed.place.instance.as_ref().unwrap_or(&subject.name);
     lines.extend(match more {
-        More::Logs => Some(format!(
+        More::Logs | More::Above => Some(format!(
             "Please see .kitchen/logs/{log}.log for more details"
         )),
         More::Record { program } => Some(format!(

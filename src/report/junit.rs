@@ -14,6 +14,7 @@ use quick_junit::{
 
 use super::links::relative_path;
 use super::outputs::Outputs;
+use super::text::EMPTY_PART;
 use super::text::{AS_EXPECTED, NOT_IN_MARKUP, safe_lines};
 
 /// Bytes of output that are attached to what passed.
@@ -30,21 +31,29 @@ pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Resu
     }
     // A record can end between two subjects, where no case is unfinished.
     if verdict.result == Ended::Unfinished && report.failures + report.errors == 0 {
-        let mut case = TestCase::new("run", unfinished());
-        case.set_classname("kitchen");
-        let mut suite = TestSuite::new("kitchen");
-        suite
-            .set_time(std::time::Duration::ZERO)
-            .add_test_case(case);
-        report.add_test_suite(suite);
+        report.add_test_suite(suite_of_run("run", unfinished()));
+    } else if verdict.subjects.is_empty() && verdict.cause.is_none() {
+        // Jenkins fails a build whose report has no case.
+        report.add_test_suite(suite_of_run("empty part", skipped(EMPTY_PART)));
     }
     let text = report.to_string().map_err(io::Error::other)?;
     Ok(as_jenkins_takes_it(&text, &report))
 }
 
+/// A suite with one case about the run itself.
+fn suite_of_run(name: &str, status: TestCaseStatus) -> TestSuite {
+    let mut case = TestCase::new(name, status);
+    case.set_classname("kitchen");
+    let mut suite = TestSuite::new("kitchen");
+    suite
+        .set_time(std::time::Duration::ZERO)
+        .add_test_case(case);
+    suite
+}
+
 /// Jenkins' schema (tests/schemas/junit-10.xsd) has no attribute `skipped` of `testsuites`, which
 /// `quick-junit` writes: each suite has its own.
-pub(super) fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
+pub(crate) fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
     let refused = format!(" skipped=\"{}\"", report.skipped);
     text.replacen(&refused, "", 1)
 }
@@ -275,7 +284,7 @@ fn text(failure: &Failure) -> String {
 
 /// The first line is the message. The text is never empty: GitLab shows only the text, and without
 /// one it prints the attributes as a Ruby hash.
-pub(super) fn with(kind: NonSuccessKind, text: &str, kind_of: &str) -> TestCaseStatus {
+pub(crate) fn with(kind: NonSuccessKind, text: &str, kind_of: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
     status.set_message(first(text, kind_of)).set_type(kind_of);
     status.set_description(non_blank(text, kind_of));
@@ -294,7 +303,7 @@ fn first<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
     text.lines().next().unwrap_or(otherwise)
 }
 
-pub(super) fn skipped(message: &str) -> TestCaseStatus {
+pub(crate) fn skipped(message: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::skipped();
     let text = clean(message);
     status.set_message(first(&text, ""));
@@ -326,6 +335,6 @@ pub(super) fn add_warnings(suite: &mut TestSuite, warnings: &[WeakPass]) {
 }
 
 /// Without what a terminal would obey and what XML does not have; lines stay.
-pub(super) fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     safe_lines(text.lines()).replace(NOT_IN_MARKUP, "")
 }

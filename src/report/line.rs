@@ -65,3 +65,12 @@ pub(super) fn banner(place: &Place, text: impl Into<String>) -> Line {
 pub(super) fn info(place: &Place, text: impl Into<String>) -> Line {
     word(Level::Info, place, text)
 }
+
+/// A headline and the words below it, about the whole run.
+pub(super) fn paragraph(headline: &str, words: &[String]) -> Vec<Line> {
+    let nobody = Place::default();
+    let words = words.iter().map(|text| info(&nobody, text));
+    std::iter::once(banner(&nobody, headline))
+        .chain(words)
+        .collect()
+}

@@ -9,6 +9,7 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use jiff::Timestamp;
 
 use super::expected::Expected;
+use super::folded::Folded;
 use super::view::view;
 
 /// The view, and the lines that wait to be shown above it.
@@ -36,13 +37,23 @@ impl Live {
         }
     }
 
+    pub fn columns(&self) -> usize {
+        let (_, columns) = self.term.size();
+        columns.into()
+    }
+
     /// Where lines go.
     pub fn above(&mut self) -> &mut Vec<u8> {
         &mut self.above
     }
 
     /// Shows the lines that wait and the view of this moment.
-    pub fn show(&mut self, progress: &Progress, out: &mut impl Write) -> io::Result<()> {
+    pub fn show(
+        &mut self,
+        progress: &Progress,
+        folded: Option<&Folded>,
+        out: &mut impl Write,
+    ) -> io::Result<()> {
         if !self.above.is_empty() {
             let above = std::mem::take(&mut self.above);
             self.bar
@@ -50,7 +61,14 @@ impl Live {
         }
         let (height, width) = self.term.size();
         let now = Timestamp::now();
-        let view = view(progress, &self.expected, now, width.into(), height.into());
+        let view = view(
+            progress,
+            folded,
+            &self.expected,
+            now,
+            width.into(),
+            height.into(),
+        );
         if view != self.bar.message() {
             self.bar.set_message(view);
         }

@@ -10,10 +10,12 @@ mod details;
 mod ending;
 mod expected;
 pub(crate) mod exploration;
+mod finish;
+mod folded;
 mod format;
 pub(crate) mod history;
 pub(crate) mod html;
-mod junit;
+pub(crate) mod junit;
 mod line;
 mod links;
 mod live;
@@ -42,22 +44,22 @@ use std::time::{Duration, Instant};
 
 pub use banquet_core::record;
 use banquet_core::record::{Keep, Runs, Writer};
-use banquet_core::run::{Cause, Event, EventKind, Place};
+use banquet_core::run::{Cause, Event, EventKind};
 pub use banquet_core::verdict;
 use blocks::Blocks;
-use ending::More;
 pub use ending::SHORT;
+use folded::{Folded, Shown};
 pub use format::{Format, prepare, put};
 pub use line::Level;
-use line::{Line, banner, info};
+use line::{Kind, Line};
 pub(crate) use links::workspace_root;
 use live::Live;
 use logs::Logs;
 use printer::Printer;
 use renderer::Renderer;
 pub use replay::Replay;
+pub(crate) use text::{EMPTY_PART, pass_label, wrap};
 pub use text::{capital, minutes, safe};
-pub(crate) use text::{pass_label, wrap};
 use verdict::Verdict;
 use verdict::progress::Progress;
 
@@ -113,9 +115,6 @@ pub struct Options {
 /// What is written to log files waits so long for more, so that it is written in few pieces.
 pub const SETTLE: Duration = Duration::from_millis(200);
 
-/// Columns in front of a word of the kitchen.
-const MARGIN: usize = 7;
-
 /// Where bytes go.
 pub type Out = Box<dyn Write + Send>;
 
@@ -130,6 +129,8 @@ pub struct Report {
     pub(crate) is_gate: bool,
     screen: Screen,
     pub(crate) compose: Option<compose::ComposeScreen>,
+    /// Set if the live view shows one row for each step of a cluster.
+    folded: Option<Folded>,
     logs: Option<Logs>,
     record: Option<Writer>,
     /// Groups of lines that are shown as they come.
@@ -175,6 +176,7 @@ impl Report {
                 Style::Json => Screen::Json,
             },
             compose: None,
+            folded: None,
             logs,
             record: None,
             groups: (options.style == Style::Lines && !options.concurrent)
@@ -183,6 +185,17 @@ impl Report {
             settled: Instant::now(),
             out: Box::new(io::BufWriter::new(out)),
             err,
+        }
+    }
+
+    /// Shows one row for each step of a cluster, if a person watches and has not asked for another level.
+    pub(crate) fn fold_steps(&mut self) {
+        let options = &self.options;
+        if options.style == Style::Live
+            && options.level == Level::Info
+            && options.ci.server == ci::Server::None
+        {
+            self.folded = Some(Folded::new(options.concurrent));
         }
     }
 
@@ -223,6 +236,9 @@ impl Report {
         if self.printer.level > Level::Debug && self.renderer.is_background_output(event) {
             return;
         }
+        if self.folded.is_some() {
+            self.show_folded(event, std::mem::take(&mut lines));
+        }
         for line in lines {
             match (&self.screen, &event.kind) {
                 // What a run does not test no brevity hides.
@@ -252,7 +268,7 @@ impl Report {
     /// Shows all that was reported so far, and what runs now.
     pub fn flush(&mut self) {
         if let Screen::Live(live) = &mut self.screen {
-            let shown = live.show(&self.progress, &mut self.out);
+            let shown = live.show(&self.progress, self.folded.as_ref(), &mut self.out);
             self.heard(shown);
         } else {
             let flushed = self.out.flush();
@@ -301,6 +317,35 @@ impl Report {
         self.heard(shown);
     }
 
+    fn show_folded(&mut self, event: &Event, mut lines: Vec<Line>) {
+        let Some(folded) = &mut self.folded else {
+            return;
+        };
+        // The row says that the step has failed, and the end of the run says why.
+        if let EventKind::StepFinished { place, .. } | EventKind::ActionFinished { place, .. } =
+            &event.kind
+            && !place.step.is_empty()
+            && !self.has_separate_streams
+        {
+            lines.retain(|line| line.level < Level::Error);
+        }
+        for shown in folded.fold(&self.progress, event, lines) {
+            match (shown, &mut self.screen) {
+                (Shown::Line(line), _) if line.kind == Kind::Word => {
+                    for part in self.wrapped(&line) {
+                        self.show(&part);
+                    }
+                }
+                (Shown::Line(line), _) => self.show(&line),
+                (Shown::Row(row), Screen::Live(live)) => {
+                    let text = row.draw(live.columns(), self.options.colours) + "\n";
+                    live.above().extend(text.bytes());
+                }
+                (Shown::Row(_), _) => {}
+            }
+        }
+    }
+
     /// Nothing can be held back any more, as where temporary files are there is no room: what was is
     /// shown, and all else as it comes.
     fn hold_no_more(&mut self, line: &Line, error: &io::Error) -> io::Result<()> {
@@ -311,115 +356,6 @@ impl Report {
         }
         self.printer.names = true;
         held.and_then(|()| self.printer.print(line, &mut self.out))
-    }
-
-    /// The blocks that were held back, the summary, the failures, the last words.
-    fn finish(&mut self, event: &Event, duration: std::time::Duration) {
-        let held = match &mut self.screen {
-            Screen::Blocks(blocks) => blocks.end_all(&mut self.out),
-            Screen::Live(live) => live.end(&mut self.out),
-            Screen::Lines | Screen::Quiet | Screen::Json => Ok(()),
-        };
-        self.heard(held);
-        let program = matches!(self.screen, Screen::Json);
-        let quiet = matches!(self.screen, Screen::Quiet);
-        if !program {
-            self.screen = Screen::Lines;
-        }
-        let verdict = Verdict::of(&self.progress);
-        let columns = self.options.columns.unwrap_or(summary::COLUMNS);
-        let table = summary::table(self.shown_progress(), quiet, columns.saturating_sub(MARGIN));
-        let plain = table.is_empty() && verdict.warning_count() == 0;
-        let summary = [table, ending::warnings(&verdict)].concat();
-        if !plain {
-            self.say(event, "Summary", summary);
-        }
-        self.flush();
-        if !program {
-            self.print_failures();
-        }
-        if !plain {
-            let mut words =
-                ending::last_words(&verdict, &self.options.program, self.is_gate).into_iter();
-            if let Some(first) = words.next() {
-                self.say(event, &first, words.collect());
-            }
-        }
-        if self.cause().is_none() && !quiet {
-            let name = if self.compose.is_some() {
-                "The kitchen"
-            } else {
-                "Test Kitchen"
-            };
-            let text = format!("{name} is finished. ({})", minutes(duration));
-            self.say(event, &text, Vec::new());
-        }
-        if !program {
-            self.report_to_server();
-        }
-        self.flush();
-        self.settle();
-        self.write_files(verdict);
-        let _ = self.err.flush();
-    }
-
-    /// A headline and words of the kitchen, to the output and the log files.
-    fn say(&mut self, event: &Event, headline: &str, words: Vec<String>) {
-        let nobody = Place::default();
-        let words = words.into_iter().map(|text| info(&nobody, text));
-        for line in std::iter::once(banner(&nobody, headline)).chain(words) {
-            self.log(|logs| logs.write(event.at, &line));
-            self.show(&line);
-        }
-    }
-
-    /// What failed, to standard error.
-    fn print_failures(&mut self) {
-        let named = std::mem::take(&mut self.printer.names);
-        let more = match (&self.logs, &self.record) {
-            (Some(_), _) => More::Logs,
-            (None, Some(_)) => More::Record {
-                program: &self.options.program,
-            },
-            (None, None) => More::Nowhere,
-        };
-        for line in ending::failures(self.shown_progress(), more) {
-            // A suggested command stays on one line, so that it can be copied.
-            let has_command = line.text.contains(&format!("{} ", self.options.program));
-            let columns = self
-                .options
-                .columns
-                .filter(|_| !self.has_separate_streams && !has_command);
-            let parts = columns.map(|it| wrap(&line.text, it.saturating_sub(MARGIN)));
-            for text in parts.unwrap_or_else(|| vec![line.text.clone()]) {
-                // Where nobody reads, the log files and the exit code still have the result.
-                let _ = self.printer.print(
-                    &Line {
-                        text,
-                        ..line.clone()
-                    },
-                    &mut self.err,
-                );
-            }
-        }
-        self.printer.names = named;
-    }
-
-    /// What failed, for the build server.
-    fn report_to_server(&mut self) {
-        let annotations = ci::annotations(&self.progress, &self.options.ci);
-        let reported = annotations
-            .iter()
-            .try_for_each(|line| writeln!(self.out, "{line}"));
-        self.heard(reported);
-        self.flush();
-        let Some(file) = &self.options.ci.summary else {
-            return;
-        };
-        if let Err(error) = ci::append(&self.progress, file) {
-            let file = file.display();
-            let _ = writeln!(self.err, "$$$$$$ no summary is written to {file}: {error}");
-        }
     }
 
     fn record(&mut self, event: &Event) {

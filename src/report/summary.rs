@@ -28,6 +28,16 @@ pub fn table(progress: &Progress, brief: bool, columns: usize) -> Vec<String> {
     rows(progress, brief, columns)
 }
 
+/// One row for each cluster and instance.
+pub fn subjects(progress: &Progress, columns: usize) -> Vec<String> {
+    let rows: Vec<Row> = progress
+        .subjects
+        .iter()
+        .map(|subject| head(subject, &progress.run.platforms))
+        .collect();
+    fitted(&rows, columns)
+}
+
 /// The table, also of plain instances.
 pub fn rows(progress: &Progress, brief: bool, columns: usize) -> Vec<String> {
     let platforms = &progress.run.platforms;
@@ -67,7 +77,7 @@ fn fitted(rows: &[Row], columns: usize) -> Vec<String> {
     let notes = columns.saturating_sub(width + FIGURES);
     let line = |row: &Row| {
         let what = truncate_str(&row.what, width, "…");
-        let gap = width - measure_text_width(&what);
+        let gap = width.saturating_sub(measure_text_width(&what));
         let note = truncate_str(&row.note, notes, "…");
         let (how, took) = (row.how, &row.took);
         let line = format!("{what}{:gap$}  {how:<9} {took:>9}  {note}", "");

@@ -31,6 +31,9 @@ pub fn elapsed(duration: Duration) -> String {
     }
 }
 
+pub const EMPTY_PART: &str =
+    "This part of `--partition` is empty: it has no cluster and no instance.";
+
 /// What a member is after an action.
 pub fn after(action: &str) -> &str {
     let form = Form::named(action);

@@ -10,10 +10,15 @@ use console::{measure_text_width, truncate_str};
 use jiff::Timestamp;
 
 use super::expected::Expected;
+use super::folded::Folded;
+use super::line::Line;
 use super::text::{after, doing, elapsed, path, safe, short};
 
 /// Terminals with fewer columns get the short forms.
 const NARROW: usize = 60;
+
+/// The most lines of output below a running step.
+const LAST_LINES: usize = 6;
 
 /// Least room for what stands left, in columns.
 const LEAST: usize = 12;
@@ -29,6 +34,7 @@ struct Row {
 /// lines are used.
 pub fn view(
     progress: &Progress,
+    folded: Option<&Folded>,
     expected: &Expected,
     now: Timestamp,
     width: usize,
@@ -41,8 +47,14 @@ pub fn view(
         platforms: &progress.run.platforms,
     };
     let open = progress.subjects.iter().filter(|it| it.ended.is_none());
-    let mut rows: Vec<Row> = open.flat_map(|subject| clock.subject(subject)).collect();
     let room = (height / 2).max(2);
+    // Half of the room of a subject is for its output.
+    let count = (room / open.clone().count().max(1) / 2).min(LAST_LINES);
+    let mut rows = Vec::new();
+    for subject in open {
+        let last_lines = folded.map(|folded| folded.last_lines(&subject.name, count));
+        rows.extend(clock.subject(subject, &last_lines.unwrap_or_default()));
+    }
     if rows.len() > room {
         let hidden = rows.len() - (room - 1);
         rows.truncate(room - 1);
@@ -85,8 +97,9 @@ struct Clock<'a> {
 
 impl Clock<'_> {
     /// What it does, what it is put through, what its members do.
-    fn subject(&self, subject: &Subject) -> Vec<Row> {
+    fn subject(&self, subject: &Subject, last_lines: &[&Line]) -> Vec<Row> {
         let mut rows = vec![self.headline(subject)];
+        rows.extend(last_lines.iter().map(|line| self.output(line)));
         let in_force = subject
             .faults
             .faults
@@ -122,6 +135,17 @@ impl Clock<'_> {
         };
         let left = format!("{}  {what}", short(&subject.name, self.platforms));
         Row::new(left.trim_end(), self.time(subject.started, expected))
+    }
+
+    /// `  | [web1] installed nginx`
+    fn output(&self, line: &Line) -> Row {
+        let text = safe(&line.text, false).replace('\t', " ");
+        match &line.instance {
+            Some(name) if !self.narrow => {
+                Row::new(format!("  | [{}] {text}", short(name, self.platforms)), "")
+            }
+            _ => Row::new(format!("  | {text}"), ""),
+        }
     }
 
     /// `  in force: kill web1  12s`

@@ -7,7 +7,7 @@ Examples:
   kitchen test 'web-.*' -c 4       all that match, four at once
   kitchen test --destroy=never     keep the machines, then:
   kitchen test --no-recreate --resume
-                                   go on at the step that failed
+                                   go on at the failed step; not in a gate
   kitchen -C path/to/project list
 
 Exit codes: `kitchen help exit-codes`.";
@@ -21,9 +21,10 @@ Examples:
   kitchen test --reuse                    skip steps whose inputs have not changed
   kitchen test shop --from 3 --until failover
                                           some of a cluster's steps
-  kitchen test -c 4 --junit junit.xml --html report.html
+  kitchen test -c 4 --gate --junit junit.xml --html report.html
                                           for a build server
 
+A gate runs all steps, so it refuses the examples that skip some: `kitchen help gate`.
 Steps: `kitchen help steps`. Exit codes: `kitchen help exit-codes`.";
 
 pub const PLAN: &str = "\

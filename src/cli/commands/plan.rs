@@ -60,6 +60,11 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
     if why.is_none() {
         mask::out().write_all(render(&plan).as_bytes())?;
     }
+    if why.is_some() && plan.tasks.iter().any(|task| !task.reuse) {
+        mask::note(
+            "$$$$$$ `--why` has no effect on a single member, which is never reused. Name its cluster.",
+        );
+    }
     for task in plan.tasks.iter().filter(|it| it.reuse) {
         reuse(&loaded, task, why)?;
     }

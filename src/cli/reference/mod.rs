@@ -4,6 +4,7 @@
 mod common_keys;
 mod example;
 mod excerpts;
+pub mod file_keys;
 mod key;
 mod key_list;
 mod markdown;

@@ -19,7 +19,8 @@ pub enum Part {
 const FORMS: &str = "A step is a line, `ACTION MEMBERS`, or a map with the line as `step:` and more \
     keys. MEMBERS are one or several suites, patterns (`web*`) or roles (`role:app`). A map with the key `concurrent`, `steps`, `during`, `rolling`, `heartbeat`, `workload`, `probe` or `chaos` instead \
     of `step` is a block. Durations are seconds, or numbers with units \
-    (`500ms`, `5 seconds`, `1m30s`). Texts can have expressions: `{{peers.db.address}}`.";
+    (`500ms`, `5 seconds`, `1m30s`). Texts can have expressions: `{{peers.db.address}}`. The examples \
+    continue a test that has converged and verified db, web1 and web2, which have `start` and `ready`.";
 
 const OWN_KEYS: &str = "`provisioner`, `verifier` and `transport` of a step take a name or a map, as in \
     the rest of the file, and apply to this step only. In `converge`, `setup`, `verify`, `exec` and \

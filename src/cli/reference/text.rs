@@ -117,7 +117,7 @@ fn usage(text: &mut String, form: &Form) {
     text.push('\n');
 }
 
-fn keys(text: &mut String, keys: &[Key]) {
+pub(super) fn keys(text: &mut String, keys: &[Key]) {
     for key in keys {
         let default = match key.default.as_deref() {
             Some("required") => " [required]".to_owned(),
@@ -137,7 +137,7 @@ fn indented(text: &mut String, block: &str) {
 }
 
 /// The words no wider than a terminal, each line behind `indent`.
-fn wrapped(text: &mut String, indent: &str, words: &str) {
+pub(super) fn wrapped(text: &mut String, indent: &str, words: &str) {
     let mut line = String::new();
     for word in words.split_whitespace() {
         if !line.is_empty() && indent.len() + line.len() + 1 + word.len() > WIDTH {

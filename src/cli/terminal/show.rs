@@ -97,6 +97,7 @@ pub fn show(
     options: Options,
     compose: Option<ComposeScreen>,
     is_gate: bool,
+    folds_steps: bool,
     out: Box<dyn Write + Send>,
     runtime: Handle,
     mut events: Receiver<Event>,
@@ -108,6 +109,9 @@ pub fn show(
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
         report.compose = compose.filter(|_| options.level > crate::report::Level::Debug);
         report.is_gate = is_gate;
+        if folds_steps {
+            report.fold_steps();
+        }
         // Build servers merge the two streams.
         report.has_separate_streams =
             options.ci.server == crate::report::ci::Server::None && are_streams_separate();

@@ -2,6 +2,7 @@
 
 use banquet_core::matrix::ActionKind;
 use banquet_core::run::Outcome;
+use banquet_core::run::Place;
 
 use super::super::sample::{SampleRun, cluster, failure, faults, instance, place};
 use super::super::*;

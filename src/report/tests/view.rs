@@ -16,8 +16,8 @@ fn the_view_says_what_runs_and_fits() {
         .for_each(|event| progress.event(event));
     let now = Timestamp::from_second(1_700_000_100).expect("a time");
     let none = expected::Expected::default();
-    insta::assert_snapshot!(view(&progress, &none, now, 80, 24));
-    let narrow = view(&progress, &none, now, 20, 4);
+    insta::assert_snapshot!(view(&progress, None, &none, now, 80, 24));
+    let narrow = view(&progress, None, &none, now, 20, 4);
     assert_eq!(narrow.lines().count(), 2, "{narrow}");
     assert!(
         narrow.lines().all(|line| line.chars().count() < 20),
@@ -39,7 +39,7 @@ fn the_view_says_how_long_it_took_the_last_time_that_it_passed() {
         .iter()
         .for_each(|event| progress.event(event));
     let now = Timestamp::from_second(1_700_000_010).expect("a time");
-    let seen = view(&progress, &expected, now, 80, 24);
+    let seen = view(&progress, None, &expected, now, 80, 24);
     assert!(seen.ends_with("9s of about 1m05s"), "{seen}");
 }
 
@@ -55,7 +55,7 @@ fn what_is_expected_comes_from_runs_with_the_same_plan() {
             }
             progress.event(event);
         }
-        view(&progress, &expected, now, 80, 24)
+        view(&progress, None, &expected, now, 80, 24)
     };
     assert!(seen(|_, _| ()).contains("of about"));
     let partial = seen(|_, items| items.push("4".into()));
@@ -78,7 +78,7 @@ fn a_member_that_is_killed_is_not_shown_as_verified() {
     let mut seen = Vec::new();
     for event in &sample.events {
         progress.event(event);
-        seen.push(view(&progress, &none, now, 80, 24));
+        seen.push(view(&progress, None, &none, now, 80, 24));
     }
     let states: Vec<&str> = seen
         .iter()
@@ -100,7 +100,7 @@ fn the_view_shows_faults_in_force_and_heartbeats() {
     let mut seen = Vec::new();
     for event in &faults().events {
         progress.event(event);
-        seen.push(view(&progress, &none, now, 80, 24));
+        seen.push(view(&progress, None, &none, now, 80, 24));
     }
     insta::assert_snapshot!(seen[5]);
     let [healed, ended] = [&seen[6], &seen[7]];
@@ -119,5 +119,5 @@ fn on_a_narrow_terminal_names_are_cut_and_figures_stay() {
         .iter()
         .for_each(|event| progress.event(event));
     let none = expected::Expected::default();
-    insta::assert_snapshot!(view(&progress, &none, now, 40, 24));
+    insta::assert_snapshot!(view(&progress, None, &none, now, 40, 24));
 }

@@ -264,7 +264,7 @@ impl Prompt {
         if only_one {
             words.extend(["--until", &number]);
         }
-        words.extend(["--no-recreate", "--destroy=never"]);
+        words.extend(["--no-recreate", "--destroy=never", "--progress=plain"]);
         Ok(self.call(&words))
     }
 

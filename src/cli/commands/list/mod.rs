@@ -84,6 +84,9 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
     let rows = listing.instances.iter().map(cells::of_instance).collect();
     table::print_titled(&cells::INSTANCE_TITLES, rows, colours, &mut out)?;
     out.flush()?;
+    for message in &listing.outdated {
+        mask::note(&format!("-----> {message}"));
+    }
     print_warnings(session, &selection);
     Ok(Exit::Success)
 }

@@ -1,19 +1,21 @@
 //! `kitchen test --mutate`: repeats a passing test with one change at a time, and reports the changes
 //! that no check notices, and the checks that never fail.
 
+mod files;
+mod results;
+
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, Write};
 
 use banquet_core::Session;
-use banquet_core::matrix::WeakPass;
 use banquet_core::plan::{Command, Mutation, Plan, Task};
 use banquet_core::run::{
     Cause, CheckCoverage, Control, MutatedRun, Options, Outcome, RunHandle, Stop,
 };
 use banquet_core::verdict::rules::is_weak_pass;
-use serde::Serialize;
 
+use self::results::{Finding, Report, Warning, describe_change};
 use crate::cli::approval;
 use crate::cli::args::{Shown, Test};
 use crate::cli::error::CliError;
@@ -21,40 +23,8 @@ use crate::cli::exit::Exit;
 use crate::cli::run::prepare_test;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
-use crate::report::verdict::text::{count_of, path};
+use crate::report::verdict::text::count_of;
 use crate::report::{Style, safe};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-enum Finding {
-    /// The test failed, as it should.
-    Noticed,
-    /// The test passed.
-    Unnoticed,
-    /// The infrastructure failed, or the run was interrupted.
-    Undecided,
-    /// The driver cannot make this change.
-    Skipped,
-}
-
-#[derive(Debug, Serialize)]
-struct Report {
-    subject: String,
-    #[serde(flatten)]
-    mutation: Mutation,
-    result: Finding,
-    message: String,
-    #[serde(skip)]
-    cause: Option<Cause>,
-}
-
-/// A check that no change made fail.
-#[derive(Debug, Serialize)]
-struct Warning {
-    subject: String,
-    #[serde(flatten)]
-    weak_pass: WeakPass,
-}
 
 pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     let (loaded, mut run) = prepare_test(test)?;
@@ -63,6 +33,7 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
         run.report.style = Style::Lines;
         run.out = Box::new(io::stderr());
     }
+    let files = run.report.files.clone();
     let tasks = run.plan.tasks.clone();
     let mut control = Control::default();
     control.approver = approval::without_asking(&run.plan, &test.pace, approval::REPEATS)?;
@@ -100,6 +71,10 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     } else if first_run == Exit::Success {
         print_summary(&reports)?;
         print_warnings(&warnings)?;
+    }
+    if first_run == Exit::Success {
+        let failing = if options.gate { &warnings[..] } else { &[] };
+        files::add_results(&files, &reports, failing)?;
     }
     let has_failed = reports.iter().any(|it| it.result == Finding::Unnoticed)
         || (options.gate && !warnings.is_empty());
@@ -285,15 +260,7 @@ impl Runner<'_> {
 }
 
 fn describe(report: &Report) -> String {
-    let change = match &report.mutation {
-        Mutation::SkipConverge { step, .. } if step.is_empty() => "without its converge".into(),
-        Mutation::SkipConverge { suite, step } => {
-            format!("without step {} (converge {suite})", path(step))
-        }
-        Mutation::SwitchOff { suite, before_step } => {
-            format!("with {suite} off before step {before_step}")
-        }
-    };
+    let change = describe_change(&report.mutation);
     let result = match report.result {
         Finding::Noticed => "noticed",
         Finding::Unnoticed => "NOT NOTICED",

@@ -19,6 +19,8 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
     let mut goes = Options {
         wait: test.pace.wait,
         gate: loaded.is_gate,
+        require_tests: test.require_tests || loaded.is_gate,
+        debug: test.pace.debug,
         ..Options::default()
     };
     goes.seed = test.pace.seed.unwrap_or(goes.seed);
@@ -62,7 +64,10 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
 
 /// The test of the one selected cluster that has `chaos`.
 fn plan(loaded: &Loaded, test: &Test) -> Result<Plan, CliError> {
-    let selection = loaded.choose_for(Command::Test, &test.names)?;
+    let selection = test
+        .pace
+        .split
+        .of(loaded.choose_for(Command::Test, &test.names)?)?;
     refuse(loaded.session.preflight(Command::Test, &selection))?;
     let mut how = test.part.options(test.destroy);
     how.destroy = DestroyPolicy::Always;

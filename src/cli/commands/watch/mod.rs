@@ -15,6 +15,7 @@ use clap::Args;
 use tokio::process::{Child, Command};
 
 use crate::cli::args::{Common, Names};
+use crate::cli::args::{Display, Progress};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
@@ -41,6 +42,8 @@ pub struct Watch {
     /// Answer every step `approve` with yes
     #[arg(long)]
     approve: bool,
+    #[command(flatten)]
+    display: Display,
     #[command(flatten)]
     common: Common,
 }
@@ -81,6 +84,10 @@ impl Loop<'_> {
     async fn test(&mut self, option: &str) -> Result<Next, CliError> {
         let mut command = self.kitchen(&["test", "--destroy=never", option])?;
         command.args(self.watch.approve.then_some("--approve"));
+        command.args(self.watch.display.progress.map(|mode| match mode {
+            Progress::Auto => "--progress=auto",
+            Progress::Plain => "--progress=plain",
+        }));
         // Ctrl-C must reach it only once.
         os::shield_from_interrupts(&mut command);
         let (mut child, started) = (

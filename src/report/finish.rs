@@ -1,0 +1,159 @@
+//! What a [`Report`] prints when the run has ended.
+
+use std::io::Write;
+
+use banquet_core::run::Event;
+use banquet_core::verdict::Verdict;
+
+use super::ending::{self, More};
+use super::line::{Line, paragraph};
+use super::text::{minutes, wrap};
+use super::{Report, Screen, ci, summary};
+
+/// Columns in front of a word of the kitchen.
+const MARGIN: usize = 7;
+
+impl Report {
+    /// The blocks that were held back, the summary, the failures, the last words.
+    pub(super) fn finish(&mut self, event: &Event, duration: std::time::Duration) {
+        let held = match &mut self.screen {
+            Screen::Blocks(blocks) => blocks.end_all(&mut self.out),
+            Screen::Live(live) => live.end(&mut self.out),
+            Screen::Lines | Screen::Quiet | Screen::Json => Ok(()),
+        };
+        self.heard(held);
+        let program = matches!(self.screen, Screen::Json);
+        let quiet = matches!(self.screen, Screen::Quiet);
+        if !program {
+            self.screen = Screen::Lines;
+        }
+        let verdict = Verdict::of(&self.progress);
+        let columns = self.options.columns.unwrap_or(summary::COLUMNS);
+        let table = summary::table(self.shown_progress(), quiet, columns.saturating_sub(MARGIN));
+        let plain = table.is_empty() && verdict.warning_count() == 0;
+        let summary = [table, ending::warnings(&verdict)].concat();
+        if !plain && self.folded.is_some() {
+            self.log_paragraph(event, "Summary", &summary);
+            self.show_short_summary(&verdict, columns.saturating_sub(MARGIN));
+        } else if !plain {
+            self.say(event, "Summary", &summary);
+        }
+        self.flush();
+        if !program {
+            self.print_failures();
+        }
+        if !plain {
+            let mut words =
+                ending::last_words(&verdict, &self.options.program, self.is_gate).into_iter();
+            if let Some(first) = words.next() {
+                self.say(event, &first, words.as_slice());
+            }
+        }
+        if self.cause().is_none() && !quiet {
+            let name = if self.compose.is_some() {
+                "The kitchen"
+            } else {
+                "Test Kitchen"
+            };
+            let text = format!("{name} is finished. ({})", minutes(duration));
+            self.say(event, &text, &[]);
+        }
+        if !program {
+            self.report_to_server();
+        }
+        self.flush();
+        self.settle();
+        self.write_files(verdict);
+        let _ = self.err.flush();
+    }
+
+    /// The rows of the steps are on the screen already.
+    fn show_short_summary(&mut self, verdict: &Verdict, columns: usize) {
+        let mut words = ending::warnings(verdict);
+        if self.progress.subjects.len() > 1 {
+            words.splice(..0, summary::subjects(&self.progress, columns));
+        }
+        if !words.is_empty() {
+            for line in paragraph("Summary", &words) {
+                self.show(&line);
+            }
+        }
+    }
+
+    /// A headline and words of the kitchen, to the output and the log files.
+    fn say(&mut self, event: &Event, headline: &str, words: &[String]) {
+        self.log_paragraph(event, headline, words);
+        for line in paragraph(headline, words) {
+            self.show(&line);
+        }
+    }
+
+    fn log_paragraph(&mut self, event: &Event, headline: &str, words: &[String]) {
+        for line in paragraph(headline, words) {
+            self.log(|logs| logs.write(event.at, &line));
+        }
+    }
+
+    /// What failed, to standard error.
+    fn print_failures(&mut self) {
+        let named = std::mem::take(&mut self.printer.names);
+        let more = match (&self.logs, &self.record) {
+            (Some(_), _)
+                if self.folded.is_some()
+                    && self.progress.subjects.len() == 1
+                    && !self.has_separate_streams =>
+            {
+                More::Above
+            }
+            (Some(_), _) => More::Logs,
+            (None, Some(_)) => More::Record {
+                program: &self.options.program,
+            },
+            (None, None) => More::Nowhere,
+        };
+        for line in ending::failures(self.shown_progress(), more) {
+            let parts = if self.has_separate_streams {
+                vec![line]
+            } else {
+                self.wrapped(&line)
+            };
+            for part in parts {
+                // Where nobody reads, the log files and the exit code still have the result.
+                let _ = self.printer.print(&part, &mut self.err);
+            }
+        }
+        self.printer.names = named;
+    }
+
+    /// Breaks `line` at blanks to fit the terminal. A suggested command stays whole, so that it can be copied.
+    pub(super) fn wrapped(&self, line: &Line) -> Vec<Line> {
+        let has_command = line.text.contains(&format!("{} ", self.options.program));
+        let Some(columns) = self.options.columns.filter(|_| !has_command) else {
+            return vec![line.clone()];
+        };
+        wrap(&line.text, columns.saturating_sub(MARGIN))
+            .into_iter()
+            .map(|text| Line {
+                text,
+                ..line.clone()
+            })
+            .collect()
+    }
+
+    /// What failed, for the build server.
+    fn report_to_server(&mut self) {
+        let annotations = ci::annotations(&self.progress, &self.options.ci);
+        let reported = annotations
+            .iter()
+            .try_for_each(|line| writeln!(self.out, "{line}"));
+        self.heard(reported);
+        self.flush();
+        let Some(file) = &self.options.ci.summary else {
+            return;
+        };
+        if let Err(error) = ci::append(&self.progress, file) {
+            let file = file.display();
+            let _ = writeln!(self.err, "$$$$$$ no summary is written to {file}: {error}");
+        }
+    }
+}
