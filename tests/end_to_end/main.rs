@@ -4,6 +4,8 @@
 mod commands;
 mod compose;
 mod configuration;
+#[cfg(target_os = "linux")]
+mod daily;
 mod docker;
 mod explore;
 mod faults;

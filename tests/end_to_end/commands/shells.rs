@@ -146,7 +146,11 @@ fn parts_cover_everything_once_and_an_empty_one_is_no_failure() {
     project
         .kitchen(&format!("test --partition {empty}/4 --junit junit.xml"))
         .succeeds();
-    assert!(project.read("junit.xml").contains("tests=\"0\""));
+    assert!(
+        project
+            .read("junit.xml")
+            .contains("tests=\"1\" skipped=\"1\"")
+    );
     project
         .kitchen("test --partition 5/4")
         .exits(2)

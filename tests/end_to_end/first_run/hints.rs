@@ -85,7 +85,7 @@ fn command_line_suggestions_keep_the_meaning() {
         restart.contains("'reboot'") && !restart.contains("restore"),
         "{restart}"
     );
-    assert!(printed("help restart").contains("`reboot`"));
+    Project::new().kitchen("help restart").prints("`reboot`");
 }
 
 #[test]

@@ -74,13 +74,15 @@ fn r03_the_matrix_is_platforms_times_multisuites() {
 }
 
 #[test]
-fn r04_a_suite_is_a_member_of_one_multisuite_only() {
+fn r04_a_machine_is_a_member_of_one_cluster_only() {
     let text = configuration("multisuites", "  - converge web1\n")
         + "- name: other\n  steps:\n  - converge web1\n";
     let project = Project::new().file("kitchen.yml", &text);
-    let ran = project.kitchen("list");
-    assert_ne!(ran.code, Some(0));
-    ran.complains("web1").complains("kitchen.yml:13");
+    project.kitchen("create other").succeeds();
+    project.kitchen("create").succeeds();
+    let created = journal(&project, &["create"]);
+    let copies = created.iter().filter(|line| line.contains("web1"));
+    assert_eq!(copies.count(), 2, "{created:?}");
 }
 
 #[test]

@@ -168,10 +168,10 @@ fn frozen_machine_is_not_blamed_on_the_service() {
 
 #[test]
 #[ignore = "slow, needs bash, sandbox"]
-fn failure_by_pipefail_says_so() {
+fn broken_pipe_before_grep_passes_the_gate() {
     let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
     project.kitchen(TEST).succeeds();
-    assert_shows(&project.kitchen(GATE).exits(10), "pipefail");
+    project.kitchen(GATE).succeeds();
 }
 
 #[test]

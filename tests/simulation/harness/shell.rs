@@ -63,10 +63,7 @@ impl Shell {
         if let Some(answer) = self.answer_kitchen_script(exec) {
             return print_result(Ok(answer), output).await;
         }
-        let words = shell_words::split(&exec.command).unwrap_or_default();
-        if let [.., name, client] = &words[..]
-            && name == "kitchen-workload"
-        {
+        if let Some(client) = &workload_client(&exec.command) {
             self.with_machine(|it| it.end_of_input = CancellationToken::new());
             // The kitchen kills the first of these process ids to close the client's input.
             print_result(Ok("kitchen-workload 1 2".into()), output).await;
@@ -288,4 +285,15 @@ async fn print_result(result: CommandResult, output: &dyn Output) -> i32 {
         output.line(Line { stream, text }).await;
     }
     code
+}
+
+/// The user's command, if `command` is the wrapper of a workload.
+fn workload_client(command: &str) -> Option<String> {
+    let unlisted_code = |line: &str| {
+        let words = shell_words::split(line).ok()?;
+        Some(words.first()?.strip_prefix("BANQUET_SCRIPT=")?.to_owned())
+    };
+    let wrapper = unlisted_code(command.strip_suffix(" kitchen-workload")?)?;
+    let arguments = shell_words::split(wrapper.strip_prefix("set -- ")?).ok()?;
+    unlisted_code(arguments.first()?)
 }

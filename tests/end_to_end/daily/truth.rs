@@ -1,0 +1,106 @@
+//! Commands say which members, checks and settings they leave out.
+
+use super::{GATE, case, cluster, edit};
+use crate::support::ignore_without;
+
+#[ignore_without("sandbox")]
+#[test]
+fn all_that_leaves_out_a_suite_fails_the_gate_until_the_suites_are_listed() {
+    let project = case("converge-all-leaves-out-a-suite");
+    project
+        .kitchen(GATE)
+        .exits(3)
+        .complains("`suites: [db, web, worker]`");
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints("warning[suite-left-out]");
+
+    edit(
+        &project,
+        "  steps:",
+        "  suites: [db, web, worker]\n  steps:",
+    );
+    project
+        .kitchen(GATE)
+        .exits(11)
+        .prints("the worker cannot be installed");
+
+    edit(&project, ", worker]", "]");
+    project.kitchen(GATE).succeeds();
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn test_of_a_member_gives_the_command_for_its_cluster() {
+    case("gate-on-a-member-skips-the-cluster")
+        .kitchen("test web-centos-7 --gate --quiet")
+        .succeeds()
+        .prints("was not tested. Run `kitchen test shop-centos-7 --gate`");
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn verify_without_any_of_its_checks_fails_and_says_how_to_run_them() {
+    let project = case("verify-passes-without-its-checks");
+    let advice = "test shop-host --no-recreate --destroy=never --no-gate";
+    project.kitchen("converge").succeeds();
+    project.kitchen("verify").exits(10).complains(advice);
+    project.kitchen("verify web-host").succeeds();
+    project
+        .kitchen(advice)
+        .exits(10)
+        .complains("does not contain \"hello\"");
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn changed_settings_are_named_until_the_machine_is_renewed() {
+    let project = case("changed-driver-is-not-mentioned");
+    let message = "app-host was made with other settings of the driver (changed: hostname)";
+    project.kitchen("converge").succeeds();
+    edit(&project, "command: hostname}\n", "command: uname -n}\n");
+    project.kitchen("list").is_quiet();
+
+    edit(&project, "first", "second");
+    project.kitchen("create").succeeds().prints(message);
+    project.kitchen("converge").succeeds().prints(message);
+    project
+        .kitchen("list")
+        .complains(message)
+        .complains("`kitchen destroy shop-host`");
+
+    project
+        .kitchen("destroy shop-host")
+        .succeeds()
+        .prints_no(message);
+    project
+        .kitchen("converge shop-host")
+        .prints("second")
+        .prints_no(message);
+    project.kitchen("list").is_quiet();
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn counted_suite_shares_its_files_and_two_clusters_run_it_at_once() {
+    let head = "driver: sandbox
+provisioner: shell
+verifier: {name: shell, remote_exec: true, command: 'echo $KITCHEN_TESTS_NAME $(cat /srv/id)'}
+suites: [{name: web, count: 2}]";
+    let project = cluster(head, "- converge all\n- verify web").script(
+        "test/integration/web/bootstrap.sh",
+        "#!/bin/sh\necho id=$KITCHEN_SUITE_NUMBER >>/srv/id\n",
+    );
+    edit(
+        &project,
+        "multisuites:\n",
+        "multisuites:\n- {name: first, steps: [converge web, verify web2]}\n",
+    );
+    project
+        .kitchen("test --gate -c")
+        .succeeds()
+        .prints("[web2-host] web id=2\n")
+        .prints("[shop-web1-host] web id=1\n")
+        .prints("[shop-web2-host] web id=2\n");
+}
