@@ -192,6 +192,7 @@ suites:
 - name: web2
   roles: [web]
   excludes: [debian-12]
+  # count: 3                     # makes web1, web2 and web3 of a suite `web`
   # attributes: {version: 1}     # for provisioners that take them; shell does not
   # run_list: ["recipe[web]"]
 
@@ -250,6 +251,7 @@ suites:
 # --- A multisuite on a platform is a cluster: docs/multisuites.md. `supersuites` is the same key.
 multisuites:
 - name: app
+  suites: [db, web1, web2]  # the members; default: the suites that the steps name
   includes: [host]          # platforms; or excludes
   create:
     retries: 2              # a member that does not come up is made anew so often,
@@ -271,7 +273,7 @@ multisuites:
   - step: wait web1
     http: :8080/health      # or a whole URL; any status below 400 will do
   - step: wait web1
-    http: {url: ":8080/health", status: 200, body: ^ok}
+    http: {url: ":8080/health", status: 200, body: ^ok}  # https: also `ca_file` or `insecure`
   - name: both web members  # a block has a step's options
     timeout: 10m
     concurrent:
