@@ -6,8 +6,8 @@ use banquet_core::run::Event;
 use banquet_core::verdict::Verdict;
 
 use super::ending::{self, More};
-use super::line::{Line, paragraph};
-use super::text::{minutes, wrap};
+use super::line::{Kind, Line, paragraph};
+use super::text::{minutes, wrap_around_commands};
 use super::{Report, Screen, ci, summary};
 
 /// Columns in front of a word of the kitchen.
@@ -75,7 +75,7 @@ impl Report {
         }
         if !words.is_empty() {
             for line in paragraph("Summary", &words) {
-                self.show(&line);
+                self.show_fitted(&line);
             }
         }
     }
@@ -84,7 +84,7 @@ impl Report {
     fn say(&mut self, event: &Event, headline: &str, words: &[String]) {
         self.log_paragraph(event, headline, words);
         for line in paragraph(headline, words) {
-            self.show(&line);
+            self.show_fitted(&line);
         }
     }
 
@@ -125,19 +125,32 @@ impl Report {
         self.printer.names = named;
     }
 
-    /// Breaks `line` at blanks to fit the terminal. A suggested command stays whole, so that it can be copied.
-    pub(super) fn wrapped(&self, line: &Line) -> Vec<Line> {
-        let has_command = line.text.contains(&format!("{} ", self.options.program));
-        let Some(columns) = self.options.columns.filter(|_| !has_command) else {
+    /// Shows `line`, and wraps the kitchen's own words in the folded display.
+    pub(super) fn show_fitted(&mut self, line: &Line) {
+        if self.folded.is_none() || line.kind != Kind::Word {
+            return self.show(line);
+        }
+        for part in self.wrapped(line) {
+            self.show(&part);
+        }
+    }
+
+    /// Breaks `line` at blanks to fit the terminal.
+    fn wrapped(&self, line: &Line) -> Vec<Line> {
+        let Some(columns) = self.options.columns else {
             return vec![line.clone()];
         };
-        wrap(&line.text, columns.saturating_sub(MARGIN))
-            .into_iter()
-            .map(|text| Line {
-                text,
-                ..line.clone()
-            })
-            .collect()
+        wrap_around_commands(
+            &line.text,
+            &self.options.program,
+            columns.saturating_sub(MARGIN),
+        )
+        .into_iter()
+        .map(|text| Line {
+            text,
+            ..line.clone()
+        })
+        .collect()
     }
 
     /// What failed, for the build server.

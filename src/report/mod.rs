@@ -51,7 +51,7 @@ pub use ending::SHORT;
 use folded::{Folded, Shown};
 pub use format::{Format, prepare, put};
 pub use line::Level;
-use line::{Kind, Line};
+use line::Line;
 pub(crate) use links::workspace_root;
 use live::Live;
 use logs::Logs;
@@ -331,12 +331,7 @@ impl Report {
         }
         for shown in folded.fold(&self.progress, event, lines) {
             match (shown, &mut self.screen) {
-                (Shown::Line(line), _) if line.kind == Kind::Word => {
-                    for part in self.wrapped(&line) {
-                        self.show(&part);
-                    }
-                }
-                (Shown::Line(line), _) => self.show(&line),
+                (Shown::Line(line), _) => self.show_fitted(&line),
                 (Shown::Row(row), Screen::Live(live)) => {
                     let text = row.draw(live.columns(), self.options.colours) + "\n";
                     live.above().extend(text.bytes());

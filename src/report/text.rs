@@ -109,6 +109,26 @@ fn is_colour(sequence: &str) -> bool {
         .is_some_and(|codes| codes.chars().all(|c| c.is_ascii_digit() || c == ';'))
 }
 
+/// As [`wrap`], but a command of `program` stays on one line, so that it can be copied.
+pub(super) fn wrap_around_commands(line: &str, program: &str, columns: usize) -> Vec<String> {
+    const FIXED_BLANK: &str = "\u{a0}";
+
+    let start = format!("{program} ");
+    let mut pieces = Vec::new();
+    for (index, piece) in line.split('`').enumerate() {
+        let is_quoted = index % 2 == 1;
+        pieces.push(match (piece.contains(&start), is_quoted) {
+            (true, false) => return vec![line.to_owned()],
+            (true, true) => piece.replace(' ', FIXED_BLANK),
+            (false, _) => piece.to_owned(),
+        });
+    }
+    wrap(&pieces.join("`"), columns)
+        .iter()
+        .map(|part| part.replace(FIXED_BLANK, " "))
+        .collect()
+}
+
 /// Breaks a line at blanks, where a terminal would break it inside of words. The parts keep its indentation.
 pub(crate) fn wrap(line: &str, columns: usize) -> Vec<String> {
     let options = textwrap::Options::new(columns)

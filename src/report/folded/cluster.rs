@@ -68,6 +68,13 @@ pub(super) fn heading(subject: &Subject) -> Line {
     banner(&place, text.trim_end_matches(": "))
 }
 
+/// Whether `line` only says what `all` means, as the heading does.
+fn chooses_everyone(line: &Line, subject: &Subject) -> bool {
+    line.text
+        .strip_prefix("chosen: ")
+        .is_some_and(|names| names.split(' ').eq(&subject.suites))
+}
+
 impl Cluster {
     pub fn new(subject: &Subject, platforms: &[String], is_concurrent: bool) -> Self {
         let prefix = if is_concurrent {
@@ -90,10 +97,12 @@ impl Cluster {
         lines: Vec<Line>,
     ) -> Vec<Shown> {
         let mut shown = self.follow_start(event, place);
-        let is_of_plugin = subject.running.action(place).is_some();
+        let is_of_plugin = subject.running.action(place).is_some()
+            || (place.step.is_empty() && place.instance.is_some());
         for line in lines {
             match decide_fate(&event.kind, &line, is_of_plugin) {
                 Fate::Urgent => shown.push(Shown::Line(line)),
+                Fate::Kept if chooses_everyone(&line, subject) => {}
                 Fate::Kept => shown.extend(self.keep(place, line).into_iter().map(Shown::Line)),
                 Fate::Output => self.output.push(place, line),
                 Fate::Dropped => {}

@@ -149,6 +149,14 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
             r#"ca=$(mktemp) && trap 'rm -f "$ca"' EXIT && cat >"$ca" && {ask} --cacert "$ca""#
         );
     }
+    // A failure quotes the last line, and curl ends a refused certificate with general advice.
+    let get_answer = if question.encryption.is_some() {
+        format!(
+            r#"answer=$({ask} 2>&1) || {{ code=$?; printf '%s\n' "$answer" | grep 'curl: ' >&2; exit $code; }}"#
+        )
+    } else {
+        format!("answer=$({ask}) || exit")
+    };
     let status = match http.status {
         Some(status) => format!("[ \"$code\" = {status} ]"),
         None => "[ \"$code\" -ge 100 ] && [ \"$code\" -lt 400 ]".into(),
@@ -161,7 +169,7 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
         None => String::new(),
     };
     format!(
-        "answer=$({ask}) || exit; code=${{answer##*[!0-9]}}; {{ {status} || {{ echo status $code >&2; exit 1; }}; }}{body}"
+        "{get_answer}; code=${{answer##*[!0-9]}}; {{ {status} || {{ echo status $code >&2; exit 1; }}; }}{body}"
     )
 }
 
