@@ -120,3 +120,15 @@ fn failure_beside_an_idle_systemd_names_the_key_that_helps() {
         failed.transcript()
     );
 }
+
+#[test]
+#[ignore = "needs docker-systemd"]
+fn unit_with_the_hardening_of_debians_redis_starts() {
+    require("docker-systemd");
+    let head = "driver: {name: docker, image: 'banquet/debian-systemd:1', systemd: true, cap_add: SYS_ADMIN, security_opt: apparmor=unconfined}\nsuites: [{name: db}]";
+    let steps = r"- step: exec db
+  command: |
+    printf '%s\n' '[Service]' Type=oneshot User=daemon ProtectProc=invisible PrivateUsers=true ExecStart=/bin/true >/run/systemd/system/db.service
+    systemctl start db";
+    cluster(head, steps).kitchen(GATE).succeeds();
+}

@@ -159,6 +159,22 @@ fn grant(host: &mut HostConfig, access: CgroupAccess, has_apparmor: bool) {
             options.push(format!("{name}={value}"));
         }
     }
+    allow_hardened_units(host);
+}
+
+/// A systemd that may mount obeys `ProtectProc`. Without `SYS_PTRACE` it then cannot see the unit's process
+/// to set up `PrivateUsers`, and a unit such as Debian's Redis fails with status 217.
+fn allow_hardened_units(host: &mut HostConfig) {
+    const NEEDED: &str = "SYS_PTRACE";
+
+    let is_refused = grants_capability(host.cap_drop.as_deref().unwrap_or_default(), NEEDED);
+    if let Some(added) = &mut host.cap_add
+        && grants_capability(added, "SYS_ADMIN")
+        && !grants_capability(added, NEEDED)
+        && !is_refused
+    {
+        added.push(NEEDED.into());
+    }
 }
 
 #[cfg(test)]
@@ -202,7 +218,8 @@ mod tests {
         };
         let option = json!({"SecurityOpt": ["writable-cgroups=true"]});
         assert_eq!(granted(CgroupAccess::WritableCgroupsOption), option);
-        let capability = json!({"CapAdd": ["SYS_ADMIN"], "SecurityOpt": ["apparmor=unconfined"]});
+        let capability =
+            json!({"CapAdd": ["SYS_ADMIN", "SYS_PTRACE"], "SecurityOpt": ["apparmor=unconfined"]});
         assert_eq!(granted(CgroupAccess::Remount), capability);
         assert_eq!(granted(CgroupAccess::Podman), json!({}));
     }
