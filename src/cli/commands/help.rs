@@ -15,6 +15,9 @@ use crate::cli::terminal::streams;
 pub struct Help {
     /// A command, a plugin, a step, a key, a warning code, `keys`, `steps`, `faults`, `gate` or `exit-codes`
     pub topic: Option<String>,
+    /// The topic, if the first word is its kind, as in `help verifier shell`
+    #[arg(hide = true)]
+    pub name: Option<String>,
     /// Write the pages of all plugins and of steps below DIR instead
     #[arg(long, value_name = "DIR", hide = true, conflicts_with = "topic")]
     pub markdown: Option<PathBuf>,
@@ -29,6 +32,17 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
         return Ok(Exit::Success);
     }
     command.build();
+    if let Some((kind, name)) = help.topic.as_deref().zip(help.name.as_deref()) {
+        if ["step", "fault", "key"].contains(&kind)
+            || Kind::ALL.iter().any(|known| known.key() == kind)
+        {
+            return other_topic(name, &command);
+        }
+        return Err(CliError::usage(
+            "`help` takes one topic",
+            [format!("Run `kitchen help {kind}`.")],
+        ));
+    }
     let text = match help.topic.as_deref() {
         None => command.render_long_help(),
         Some("exit-codes") => return plain(&reference::Excerpts::embedded().exit_codes),

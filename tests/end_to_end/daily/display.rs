@@ -55,7 +55,7 @@ fn hello_db_fits_into_24_lines_on_wide_and_narrow_terminals() {
         }
         assert_in_order(
             &project.read(".kitchen/logs/kitchen.log"),
-            &["Starting", "Summary", "late_gossip"],
+            &["Starting", "Step 6.2", "Summary"],
         );
         assert!(
             project

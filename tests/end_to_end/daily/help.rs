@@ -117,6 +117,7 @@ fn keys_and_the_gate_are_topics() {
         ("systemd", "the driver docker"),
         ("retries", "every step"),
         ("ca_file", "PEM"),
+        ("verifier shell", "remote_exec"),
     ] {
         project
             .kitchen(&format!("help {topic}"))

@@ -62,6 +62,15 @@ fn hint_for_a_step_keeps_its_values_or_proposes_none() {
             "{run: make, timeout: 5}",
             "{step: run, timeout: 5, command: \"make\"}",
         ),
+        ("converge", "`converge all`"),
+        (
+            "{step: wait web, http: 'https://web/', insecure: true}",
+            "`http: {url: …, insecure: …}`",
+        ),
+        (
+            "heartbeat: {http: 'http://web/', count: 1, status: 204}",
+            "`http: {url: …, status: …}`",
+        ),
         ("heal: web", "`- heal web`"),
         ("delay: 5s", "kitchen help delay"),
         ("sleep: {minutes: 5}", "kitchen help sleep"),

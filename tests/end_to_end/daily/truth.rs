@@ -104,3 +104,15 @@ suites: [{name: web, count: 2}]";
         .prints("[shop-web1-host] web id=1\n")
         .prints("[shop-web2-host] web id=2\n");
 }
+
+#[test]
+fn verify_names_a_failed_converge_until_one_passes() {
+    let head = "driver: exec\nprovisioner: {name: shell, command: exit 1}\nverifier: {name: shell, command: 'true'}\nsuites: [{name: web}]";
+    let project = cluster(head, "- converge web\n- verify web");
+    let warning = "step 1 (converge web) failed in the last run";
+    project.kitchen("converge").exits(11);
+    project.kitchen("verify").prints(warning);
+    edit(&project, "exit 1", "exit 0");
+    project.kitchen("converge").succeeds();
+    project.kitchen("verify").succeeds().prints_no(warning);
+}

@@ -78,11 +78,11 @@ fn r04_a_machine_is_a_member_of_one_cluster_only() {
     let text = configuration("multisuites", "  - converge web1\n")
         + "- name: other\n  steps:\n  - converge web1\n";
     let project = Project::new().file("kitchen.yml", &text);
-    project.kitchen("create other").succeeds();
     project.kitchen("create").succeeds();
-    let created = journal(&project, &["create"]);
-    let copies = created.iter().filter(|line| line.contains("web1"));
-    assert_eq!(copies.count(), 2, "{created:?}");
+    assert_eq!(
+        journal(&project, &["create"]),
+        ["create web1", "create other-web1"]
+    );
 }
 
 #[test]

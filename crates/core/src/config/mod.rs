@@ -17,7 +17,7 @@ mod layers;
 mod legacy;
 mod loaded;
 mod merge;
-mod misplaced;
+pub(crate) mod misplaced;
 mod near_names;
 pub(crate) mod node;
 mod options;

@@ -39,6 +39,11 @@ const SYNONYMS: &[(&str, &[&str])] = &[
     ("count", &["replicas", "instances", "scale"]),
     ("ready", &["healthcheck", "readiness"]),
     ("max_unavailable", &["serial", "batch_size"]),
+    (
+        "allow_failures",
+        &["max_lost", "max_failures", "max_errors", "max_loss"],
+    ),
+    ("contains", &["stdout", "output"]),
     ("http", &["url", "https"]),
     ("ca_file", &["ca", "cacert", "ca_cert"]),
     ("insecure", &["skip_verify", "insecure_skip_verify"]),

@@ -74,6 +74,10 @@ impl Matrix {
         super::multisuites::based_on::narrow(&mut matrix, config, &mut problems);
         problems.list.extend(size::check_names(&matrix, config));
         misread::check(config, &matrix.instances, plugins, &mut problems);
+        // The driver reports this too, but only for a file without other errors.
+        if problems.list.iter().any(is_error) {
+            problems.list.extend(compose_as_driver(config, plugins));
+        }
         // A step is read once for each platform and member.
         problems.remove_duplicates();
         (matrix, problems)

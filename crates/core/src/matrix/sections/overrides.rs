@@ -5,6 +5,7 @@ use indexmap::IndexSet;
 use serde_json::Value as Json;
 
 use crate::compat::CARRIER;
+use crate::config::misplaced::find_inner_hint;
 use crate::config::{Entry, Map, Node, Problem, Sources, escaped, find_synonym, nearest};
 use crate::matrix::model::step::Step;
 use crate::matrix::steps::OPTIONS;
@@ -262,6 +263,11 @@ impl Keyed<'_> {
                 };
                 return Some(self.at(problem, entry).help(help));
             };
+            if let Some(hint) = find_inner_hint(key, self.form.declared_keys) {
+                let problem =
+                    Problem::error(format!("`{key}` is not an option of a `{word}` step"));
+                return Some(self.at(problem, entry).help(hint));
+            }
             let message = format!(
                 "{} {name} does not know the key `{key}`, nor is it an option of a `{word}` step",
                 kind.key()

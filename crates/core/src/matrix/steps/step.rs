@@ -278,6 +278,10 @@ impl Reader<'_> {
                 format!("`for` does not belong in the line: `kitchen help {action}` shows its keys")
             }
             Some(near) if !name.is_empty() => format!("did you mean `{near}`?"),
+            _ if name.is_empty() => format!(
+                "write `{action} all` or `{action} SUITE`; {}",
+                self.known_suites()
+            ),
             _ => self.known_suites(),
         };
         self.report(message, span, &help)

@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 
 use super::notation::{self, Quantity};
 use crate::config::key::Key;
+use crate::config::misplaced::find_inner_hint;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
 use crate::matrix::model::time_limit::TimeLimit;
 
@@ -294,8 +295,12 @@ impl<'a, 'p> Fields<'a, 'p> {
     pub fn finish(self, what: &str) {
         for (key, entry) in self.rest() {
             let problem = unknown(what, &key, &entry, self.sources);
-            self.problems
-                .push(problem.suggest(&key, self.taken.iter().copied()));
+            let declared = self.declared.iter().copied().flatten();
+            let given = declared.filter(|outer| self.map.contains_key(outer.name));
+            self.problems.push(match find_inner_hint(&key, given) {
+                Some(hint) => problem.help(hint),
+                None => problem.suggest(&key, self.taken.iter().copied()),
+            });
         }
     }
 

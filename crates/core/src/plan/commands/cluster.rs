@@ -150,6 +150,7 @@ impl Planner<'_> {
         }
         let named = |member: &&Arc<Instance>| suites.contains(&member.suite);
         self.must_exist(cluster.members.iter().filter(named), task);
+        task.warnings.extend(self.describe_failed_converge(cluster));
         let (mut skipped, mut seen) = (Vec::new(), HashSet::new());
         for node in &cluster.steps {
             each(node, &mut |step| {
@@ -167,6 +168,21 @@ impl Planner<'_> {
                 skipped.join(", ")
             ));
         }
+    }
+
+    /// After a failed converge, `verify` tests old or half-installed software.
+    fn describe_failed_converge(&self, cluster: &Cluster) -> Option<String> {
+        let record = self.facts.records.get(&cluster.name)?;
+        let ended = record.steps.iter().find(|step| !step.passed)?;
+        let node = cluster.steps.get(ended.number.checked_sub(1)?)?;
+        let has_failed = |suite: &str| {
+            cluster
+                .member(suite)
+                .is_some_and(|member| self.facts.failed.contains(&member.name))
+        };
+        let is_converge = !node.has(&|step| !step.form().provisions);
+        (is_converge && node.has(&|step| step.suites().any(|suite| has_failed(suite)))).then(|| format!(
+            "step {} ({}) failed in the last run, so the machines may be out of date: run `kitchen converge {}`", ended.number, ended.title, cluster.name))
     }
 
     /// The step that failed in the last run, from the faults on under which it failed. Of a block of

@@ -20,6 +20,7 @@ use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_for_snapshot;
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
+use crate::state::made_with;
 use crate::state::{Ended, Site};
 
 /// Key of the state during a restore: the address that the member had in the snapshot.
@@ -235,6 +236,9 @@ pub(crate) async fn restore(
     for (member, saved) in members.iter().zip(saved) {
         let mut state = member.state();
         state.remove(SAVED_ADDRESS);
+        if job.driver_of(member)?.as_services().is_none() {
+            state.set(made_with::KEY, made_with::digests(&member.instance));
+        }
         state.set("last_action", &*saved.last_action);
         state.set("last_error", serde_json::Value::Null);
         state.checkpoint()?;

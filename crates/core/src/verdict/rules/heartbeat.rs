@@ -127,7 +127,10 @@ pub fn demands(
         let (lasted, cause) = (format_time(outage.lasted), outage.cause());
         miss.message += &format!("; longest outage {lasted}{cause}: {}", outage.error);
     }
-    let failure = failure(miss.message, true);
+    let mut failure = failure(miss.message, true);
+    if !is_back && beat.max_outage.is_some() {
+        failure = failure.hint("The service was still down when the heartbeat ended.");
+    }
     if miss.is_certain {
         return Err(failure);
     }
