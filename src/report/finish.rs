@@ -140,17 +140,18 @@ impl Report {
         let Some(columns) = self.options.columns else {
             return vec![line.clone()];
         };
-        wrap_around_commands(
-            &line.text,
-            &self.options.program,
-            columns.saturating_sub(MARGIN),
-        )
-        .into_iter()
-        .map(|text| Line {
-            text,
-            ..line.clone()
-        })
-        .collect()
+        let label = self
+            .printer
+            .named_instance(line)
+            .map_or(0, |name| name.len() + "[] ".len());
+        let room = columns.saturating_sub(MARGIN + label).max(columns / 2);
+        wrap_around_commands(&line.text, &self.options.program, room)
+            .into_iter()
+            .map(|text| Line {
+                text,
+                ..line.clone()
+            })
+            .collect()
     }
 
     /// What failed, for the build server.

@@ -76,10 +76,15 @@ impl Printer {
         out.write_all(b"\n")
     }
 
+    /// The instance whose name stands before `line`, in brackets.
+    pub fn named_instance<'a>(&self, line: &'a Line) -> Option<&'a str> {
+        let speaks = line.kind == Kind::Output || line.level >= Level::Warn;
+        line.instance.as_deref().filter(|_| self.names && speaks)
+    }
+
     /// `[web1-centos-7]`, where it is not clear otherwise whose line it is.
     fn name(&mut self, line: &Line) -> Option<String> {
-        let speaks = line.kind == Kind::Output || line.level >= Level::Warn;
-        let instance = line.instance.as_ref().filter(|_| self.names && speaks)?;
+        let instance = self.named_instance(line)?;
         Some(if self.colours {
             format!("\u{1b}[{}m[{instance}]\u{1b}[0m", self.colour(line))
         } else {

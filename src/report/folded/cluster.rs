@@ -75,6 +75,19 @@ fn chooses_everyone(line: &Line, subject: &Subject) -> bool {
         .is_some_and(|names| names.split(' ').eq(&subject.suites))
 }
 
+/// Whether `step` is a converge with `idempotent`, or a block of those.
+fn checks_idempotence(subject: &Subject, step: &[usize]) -> bool {
+    let mut parts = subject
+        .planned
+        .iter()
+        .filter(|planned| planned.step.starts_with(step) && planned.action.word() != "concurrent")
+        .peekable();
+    parts.peek().is_some()
+        && parts.all(|planned| {
+            planned.action.word() == "converge" && planned.checks && !planned.expects_failure
+        })
+}
+
 impl Cluster {
     pub fn new(subject: &Subject, platforms: &[String], is_concurrent: bool) -> Self {
         let prefix = if is_concurrent {
@@ -221,6 +234,8 @@ impl Cluster {
         let is_expected = subject.expecting_step(&place.step) == Some(&place.step);
         if is_expected && row.mark == Mark::Passed {
             row.note = AS_EXPECTED.into();
+        } else if row.mark == Mark::Passed && checks_idempotence(subject, &place.step) {
+            row.note = "changed nothing".into();
         }
         if !row.mark.is_failure() {
             self.forgive_inner_failures(&place.step, is_expected);

@@ -1,8 +1,7 @@
 //! Runs that are shown again from their records, in every form.
 
 use banquet_core::matrix::ActionKind;
-use banquet_core::run::Outcome;
-use banquet_core::run::Place;
+use banquet_core::run::{Outcome, Place};
 
 use super::super::sample::{SampleRun, cluster, failure, faults, instance, place};
 use super::super::*;
