@@ -34,7 +34,8 @@ with_defaults! {
         /// Arguments of the script: a list of words, or a text that the instance's shell splits.
         pub arguments: Arguments,
         /// Directory whose content arrives as `data` below `root_path`, in place of what is there.
-        /// Names that begin with a dot stay on the workstation; default: `data` of the suite's tests,
+        /// Names that begin with a dot stay on the workstation. In a cluster, a `command` gets data only
+        /// with this key; default: `data` of the suite's tests,
         /// of all tests or beside the configuration.
         pub data_path: Option<String>,
         /// Directory of the instance for the script and the data.
@@ -259,6 +260,7 @@ impl Run<'_> {
     /// Test Kitchen.
     async fn data(&self) -> Result<Option<Vec<PathBuf>>> {
         let Some(path) = self.config.data_directory(self.cx) else {
+            self.warn_of_data_that_stays().await;
             return Ok(None);
         };
         if !path.is_dir() {
@@ -267,6 +269,22 @@ impl Run<'_> {
             return Ok(None);
         }
         paths::entries(&path).map(Some)
+    }
+
+    async fn warn_of_data_that_stays(&self) {
+        let remote = format!("{}/data", self.code.root);
+        let is_used = self
+            .config
+            .command
+            .as_ref()
+            .is_some_and(|command| command.contains(&remote));
+        if is_used && let Some(local) = paths::data(self.cx, None) {
+            let local = local
+                .strip_prefix(&self.cx.root)
+                .unwrap_or(&local)
+                .display();
+            self.cx.note(format!("warning: for a `command`, nothing is copied to {remote}. Give the provisioner `data_path: {local}`.")).await;
+        }
     }
 
     /// A copy of the data in which links are what they lead to, if one leads out of the data.

@@ -20,8 +20,7 @@ use tokio::time::Instant;
 
 use crate::exec::{Input, Sink, Text, run};
 use crate::failure::{Failure, Retry};
-use crate::script::in_own_shell;
-use crate::script::{Label, Script};
+use crate::script::{Label, Script, in_own_shell};
 use crate::session::Session;
 use crate::target::Target;
 use crate::{terminal, windows};

@@ -6,8 +6,7 @@
 
 use banquet_sdk::{Exec, Identity};
 use banquet_sdk_tools::encoding::hex;
-use banquet_sdk_tools::shell::single_quote;
-use banquet_sdk_tools::shell::unlisted;
+use banquet_sdk_tools::shell::{single_quote, unlisted};
 use sha2::{Digest, Sha256};
 
 /// A shell line for the server, with the mark in its answer.

@@ -1,7 +1,7 @@
 //! One hint is enough, and no key is dropped in silence.
 
 use super::{GATE, case, cluster, edit};
-use crate::support::Project;
+use crate::support::{Project, ignore_without};
 
 const HEAD: &str =
     "driver: exec\nprovisioner: {name: shell, command: 'true'}\nsuites: [{name: web}, {name: db}]";
@@ -61,6 +61,10 @@ fn hint_for_a_step_keeps_its_values_or_proposes_none() {
         (
             "{run: make, timeout: 5}",
             "{step: run, timeout: 5, command: \"make\"}",
+        ),
+        (
+            "{step: wait web, command: ls, expect: {contains: a}}",
+            "| grep -q TEXT",
         ),
         ("converge", "`converge all`"),
         (
@@ -124,4 +128,27 @@ lifecycle: {post_create: [{local: 'true', remote: 'false'}, {remote: 'true', cwd
     .complains("`cwd` has no effect")
     .complains("`excludes`")
     .complains("`retry_wait` has no effect");
+}
+
+#[test]
+fn unknown_kind_of_system_is_named() {
+    let text =
+        "driver: exec\nsuites: [{name: web}]\nplatforms: [{name: host, shell_type: powershel}]";
+    assert_only_hint(&Project::new().file("kitchen.yml", text), "`powershell`");
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn command_that_reads_data_is_told_how_to_get_it() {
+    let head = "driver: sandbox\nprovisioner: {name: shell, command: cat /tmp/kitchen/data/page}\nsuites: [{name: web}]";
+    let project = cluster(head, "- converge web").file("data/page", "hello");
+    project
+        .kitchen("converge")
+        .exits(11)
+        .prints("`data_path: data`");
+    edit(&project, "name: shell,", "name: shell, data_path: data,");
+    project
+        .kitchen("converge")
+        .succeeds()
+        .prints_no("data_path");
 }

@@ -151,3 +151,22 @@ fn limit_that_the_engine_drops_is_reported() {
         "{printed}"
     );
 }
+
+/// A script that freezes stands in for the systemd of CentOS 7.
+#[test]
+#[ignore = "needs current-engine, docker-systemd"]
+fn systemd_without_cgroup_v2_is_explained_before_the_wait() {
+    require("current-engine");
+    require("docker-systemd");
+    let dockerfile = r"FROM banquet/debian-systemd:1
+RUN printf '#!/bin/sh\nexec sleep 600\n' >/lib/systemd/systemd \
+ && printf '#!/bin/sh\ntest $1 = --version && echo systemd 219\n' >/bin/systemctl
+";
+    let ran = project(
+        "dockerfile: Dockerfile, systemd: true, boot_timeout: 5",
+        "ls",
+    )
+    .file("Dockerfile", dockerfile)
+    .kitchen("test --destroy=always");
+    ran.prints("warning: The systemd that comes with linux cannot boot on this engine");
+}

@@ -2,6 +2,7 @@
 //! the role `web`.
 
 use banquet_sdk::values::parse_integer;
+use banquet_sdk_tools::compose;
 use banquet_sdk_tools::text::unquoted;
 use serde_json::json;
 
@@ -31,7 +32,13 @@ pub(super) fn expand(tree: &mut Map, sources: &Sources, problems: &mut Problems)
             suites.push(suite);
             continue;
         };
-        let checked = if has_multisuites {
+        let checked = if is_service(&suite) {
+            Err(
+                Problem::warning("`count` has no effect on a Compose service").help(
+                    "Remove it, and give the service `deploy: {replicas: N}` in the Compose file.",
+                ),
+            )
+        } else if has_multisuites {
             read_count(count, &suite, &mut bytes)
         } else {
             // Test Kitchen ignores the key, and its files must keep their instances.
@@ -46,6 +53,11 @@ pub(super) fn expand(tree: &mut Map, sources: &Sources, problems: &mut Problems)
             }
         }
     }
+}
+
+fn is_service(suite: &Node) -> bool {
+    let driver = suite.get("driver").and_then(|driver| driver.get("name"));
+    driver.and_then(Node::as_str) == Some(compose::NAME)
 }
 
 /// Adds the size of the numbered suites to `bytes`.

@@ -61,7 +61,35 @@ pub(super) fn find(config: &Config) -> Vec<Problem> {
     {
         problems.push(wrong_type("roles", role, "[web, cache]", config));
     }
+    for platform in items(&config.tree, "platforms") {
+        problems.extend(check_system_kind(platform, "os_type", "windows", config));
+        problems.extend(check_system_kind(
+            platform,
+            "shell_type",
+            "powershell",
+            config,
+        ));
+    }
     problems
+}
+
+/// Every value except `special` means Unix, so only one that resembles it is a mistake.
+fn check_system_kind(
+    platform: &Node,
+    key: &str,
+    special: &str,
+    config: &Config,
+) -> Option<Problem> {
+    let node = platform.get(key)?;
+    let value = node
+        .as_str()
+        .filter(|value| *value != special && resembles_any(value, [special]))?;
+    let problem = Problem::advice(format!("unknown value `{value}` of `{key}`"));
+    Some(
+        problem
+            .at(&config.sources, node.span, "here")
+            .suggest(value, [special]),
+    )
 }
 
 fn wrong_type(key: &str, node: &Node, example: &str, config: &Config) -> Problem {

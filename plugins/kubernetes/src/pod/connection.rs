@@ -11,8 +11,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::container::archive::{self, PACK, UNPACK};
 use banquet_sdk_tools::process::{Collect, LineWriter};
-use banquet_sdk_tools::shell::single_quote;
-use banquet_sdk_tools::shell::unlisted;
+use banquet_sdk_tools::shell::{single_quote, unlisted};
 use tokio::io::{AsyncRead, AsyncWriteExt, empty};
 
 use super::exec::{Event, OFF, PAUSED, Running};

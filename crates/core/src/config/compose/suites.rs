@@ -84,16 +84,6 @@ struct Builder<'a> {
 impl Builder<'_> {
     fn suite(&self, service: &Service, member: &str) -> Result<Map, Problem> {
         let mut suite = self.written_entries(service, member)?;
-        if let Some(count) = suite.get("count") {
-            return Err(Problem::error(format!(
-                "Compose decides the number of containers of `{}`",
-                service.name
-            ))
-            .at(self.sources, count.key, "here")
-            .help(
-                "Remove `count`, and give the service `deploy: {replicas: N}` in the Compose file.",
-            ));
-        }
         let has_member = |it: &&Variant| it.outline.service_of(member).is_some();
         let variants: Vec<&Variant> = self.variants.iter().filter(has_member).collect();
         let projects = variants

@@ -263,7 +263,7 @@ impl Keyed<'_> {
                 };
                 return Some(self.at(problem, entry).help(help));
             };
-            if let Some(hint) = find_inner_hint(key, self.form.declared_keys) {
+            if let Some(hint) = self.find_better_form(key) {
                 let problem =
                     Problem::error(format!("`{key}` is not an option of a `{word}` step"));
                 return Some(self.at(problem, entry).help(hint));
@@ -280,6 +280,14 @@ impl Keyed<'_> {
             );
         }
         None
+    }
+
+    /// The hint for a key that was meant for the step itself, and not for its plugin.
+    fn find_better_form(&self, key: &str) -> Option<String> {
+        if self.form.polls && key == "expect" {
+            return Some("It waits for the exit code 0. To wait for a text, end the command with `| grep -q TEXT`.".into());
+        }
+        find_inner_hint(key, self.form.declared_keys)
     }
 
     /// The settings below `verifier:` and its like.

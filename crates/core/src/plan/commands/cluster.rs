@@ -181,8 +181,13 @@ impl Planner<'_> {
                 .is_some_and(|member| self.facts.failed.contains(&member.name))
         };
         let is_converge = !node.has(&|step| !step.form().provisions);
-        (is_converge && node.has(&|step| step.suites().any(|suite| has_failed(suite)))).then(|| format!(
-            "step {} ({}) failed in the last run, so the machines may be out of date: run `kitchen converge {}`", ended.number, ended.title, cluster.name))
+        if !is_converge || !node.has(&|step| step.suites().any(|suite| has_failed(suite))) {
+            return None;
+        }
+        Some(format!(
+            "step {} ({}) failed in the last run, so the machines may be out of date: run `kitchen converge {}`",
+            ended.number, ended.title, cluster.name
+        ))
     }
 
     /// The step that failed in the last run, from the faults on under which it failed. Of a block of

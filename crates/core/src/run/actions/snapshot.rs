@@ -20,8 +20,7 @@ use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_for_snapshot;
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
-use crate::state::made_with;
-use crate::state::{Ended, Site};
+use crate::state::{Ended, Site, made_with};
 
 /// Key of the state during a restore: the address that the member had in the snapshot.
 const SAVED_ADDRESS: &str = "saved_address";

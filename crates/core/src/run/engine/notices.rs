@@ -40,6 +40,8 @@ pub(super) async fn warn_of_untested_cluster(job: &Job<'_>) {
 
 pub(super) fn all_checks_omitted(job: &Job<'_>) -> Failure {
     let name = job.task.subject.name();
-    Failure::new(Cause::Verify, format!("{name}: no test was run: `kitchen verify` leaves out every check of this cluster"))
+    let message =
+        format!("{name}: no test was run: `kitchen verify` leaves out every check of this cluster");
+    Failure::new(Cause::Verify, message)
         .hint(format!("`kitchen test {} --no-recreate --destroy=never --no-gate` runs all steps on these machines.", quote(name)))
 }

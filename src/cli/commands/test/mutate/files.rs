@@ -19,7 +19,8 @@ pub(super) fn add_results(
     failing: &[Warning],
 ) -> Result<(), CliError> {
     for (format, path) in files {
-        if *format != Format::Junit {
+        // A report that went to `/dev/stdout` cannot be read back.
+        if *format != Format::Junit || path.starts_with("/dev") || !path.is_file() {
             mask::note(&format!(
                 "$$$$$$ {} shows only the test without changes.",
                 path.display()

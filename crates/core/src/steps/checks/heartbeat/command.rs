@@ -176,13 +176,20 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
 /// The question as a command for a member with Windows.
 fn asking_by_powershell(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
     let host = target.host.as_deref().unwrap_or("127.0.0.1");
-    let http = http.map(|Http { question, status, body }| json!({
+    let http = http.map(|http| {
+        let question = &http.question;
+        let curl = question
+            .encryption
+            .is_some()
+            .then(|| curl_arguments(target, question, timeout));
+        json!({
             "method": question.method,
             "url": format!("http://{}:{}{}", bracket_ipv6(host), target.port, question.path),
-            "curl": question.encryption.is_some().then(|| curl_arguments(target, question, timeout)),
-            "status": status,
-            "body": body,
-}));
+            "curl": curl,
+            "status": http.status,
+            "body": http.body,
+        })
+    });
     powershell::script(
         include_str!("ask.ps1"),
         &json!({"host": host, "port": target.port, "http": http}),
