@@ -168,7 +168,7 @@ fn counted(verdict: &Verdict) -> Option<String> {
 
 /// What failed without a failed test, so that the counts do not contradict the exit code.
 fn besides(verdict: &Verdict) -> String {
-    let mut failed: Vec<&str> = Vec::new();
+    let mut failed = Vec::new();
     for subject in &verdict.subjects {
         let cases = subject
             .cases
@@ -177,9 +177,9 @@ fn besides(verdict: &Verdict) -> String {
         let is_absent = is_absent_shard(verdict, subject);
         failed.extend(cases.map(|case| {
             if is_absent {
-                &*subject.name
+                subject.name.clone()
             } else {
-                &case.name
+                name_failed_case(subject, case)
             }
         }));
     }
@@ -190,6 +190,18 @@ fn besides(verdict: &Verdict) -> String {
         "; the gate FAILED".into()
     } else {
         format!("; also failed: {}", failed.join(", "))
+    }
+}
+
+/// Faults and pauses share one case, whose name does not say which of them has failed.
+fn name_failed_case(subject: &verdict::Subject, case: &Case) -> String {
+    let innermost = subject
+        .parts
+        .iter()
+        .rfind(|part| part.result == Ended::Failed && case.parts.contains(&part.number));
+    match innermost {
+        Some(part) if case.name == OTHERS => format!("{} ({})", case.name, part.title),
+        _ => case.name.clone(),
     }
 }
 
