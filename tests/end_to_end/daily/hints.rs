@@ -131,6 +131,31 @@ lifecycle: {post_create: [{local: 'true', remote: 'false'}, {remote: 'true', cwd
 }
 
 #[test]
+fn exclusion_that_includes_overrules_is_named() {
+    let text = "driver: exec
+platforms: [{name: debian-11}, {name: debian-12}]
+suites: [{name: web, SUITE}]
+lifecycle: {post_create: [{local: 'true', HOOK}]}
+multisuites: [{name: app, steps: [{step: exec web, command: 'true', STEP}], CLUSTER}]";
+    let places = ["SUITE", "HOOK", "STEP", "CLUSTER"];
+    for place in places {
+        let project = |filter: &str| {
+            let text = places
+                .iter()
+                .fold(text.replace(place, filter), |text, other| {
+                    text.replace(other, "")
+                });
+            Project::new().file("kitchen.yml", &text)
+        };
+        let overruled = project("includes: /debian/, excludes: debian-11");
+        assert_only_hint(&overruled, "Remove `excludes`");
+        overruled.kitchen("validate --strict").succeeds();
+        let consistent = project("includes: debian-12, excludes: debian-11");
+        assert!(!hints(&consistent).concat().contains("Remove `excludes`"));
+    }
+}
+
+#[test]
 fn unknown_kind_of_system_is_named() {
     let text =
         "driver: exec\nsuites: [{name: web}]\nplatforms: [{name: host, shell_type: powershel}]";

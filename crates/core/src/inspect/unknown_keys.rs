@@ -8,7 +8,7 @@ use banquet_sdk::Section;
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
 use crate::matrix::actions::ACTIONS;
-use crate::matrix::{Instance, Kind, Plugins, plugin_uses, strangers};
+use crate::matrix::{Instance, Kind, Plugins, find_overruled_exclusion, plugin_uses, strangers};
 use crate::registry::Registry;
 use crate::run::check_hook;
 
@@ -103,7 +103,8 @@ pub(super) fn hooks(config: &Config) -> Vec<Problem> {
                 .at(&config.sources, span, "here")
                 .suggest(text, platforms.iter().copied())
         };
-        strangers.map(problem).collect()
+        let overruled = find_overruled_exclusion(node, &platforms, &config.sources);
+        strangers.map(problem).chain(overruled).collect()
     };
     let suites = config::items(&config.tree, "suites").iter();
     let mut found: Vec<Problem> = suites.flat_map(strange).collect();

@@ -42,7 +42,7 @@ pub use model::weak_pass::{WarningCode, WeakPass};
 pub use model::window::Window;
 pub use model::workload::{Checker, Workload};
 pub use names::strangers;
-pub(crate) use names::{Filter, joined as instance_name};
+pub(crate) use names::{Filter, find_overruled_exclusion, joined as instance_name};
 pub use plugins::{NoPlugins, Plugins};
 pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};

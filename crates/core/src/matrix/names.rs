@@ -105,6 +105,24 @@ pub fn strangers<'a>(node: &'a Node, platforms: &[&str]) -> Vec<(&'static str, &
     strange.collect()
 }
 
+/// Reports a platform that `excludes` names in vain, because `includes` names it too.
+pub(crate) fn find_overruled_exclusion(
+    node: &Node,
+    platforms: &[&str],
+    sources: &Sources,
+) -> Option<Problem> {
+    let span = node.get("excludes")?.span;
+    let filter = Filter::of(node).ok()?;
+    let is_excluded = |name: &str| filter.excludes.iter().any(|pattern| pattern.matches(name));
+    let platform = platforms
+        .iter()
+        .find(|name| is_excluded(name) && filter.lets(name))?;
+    let problem = Problem::advice("`excludes` has no effect beside `includes`")
+        .at(sources, span, format!("{platform} is still included"))
+        .help("Remove `excludes`, and let `includes` name only the platforms that you want.");
+    Some(problem)
+}
+
 fn patterns(key: &str, node: &Node) -> Result<Vec<Pattern>, BadPattern> {
     match &node.value {
         Value::List(list) => list.iter().map(|item| pattern(key, item)).collect(),

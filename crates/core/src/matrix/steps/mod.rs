@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::Instance;
-use super::names::{Filter, strangers};
+use super::names::{Filter, find_overruled_exclusion, strangers};
 use super::plugins::Plugins;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span};
 use crate::matrix::model::fault::OwnFault;
@@ -169,6 +169,9 @@ impl Reader<'_> {
     /// Reports `includes` and `excludes` that name no platform: what has them would be left out,
     /// or done where it should not be. Gives whether there were any.
     pub fn strangers(&mut self, node: &Node) -> bool {
+        if let Some(advice) = find_overruled_exclusion(node, self.platforms, self.sources) {
+            self.problems.push(advice);
+        }
         let strangers = strangers(node, self.platforms);
         let any = !strangers.is_empty();
         for (key, text, span) in strangers {
