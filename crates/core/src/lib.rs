@@ -17,6 +17,7 @@ pub mod hashing;
 pub mod inspect;
 pub mod leftovers;
 pub mod matrix;
+mod outcome;
 pub mod plan;
 pub mod record;
 pub mod registry;

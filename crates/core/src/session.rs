@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use banquet_sdk_tools::Secrets;
 
+use crate::compat::tree::{TABLE, read_node, read_plan, write_plan};
 use crate::config::{self, Config, LoadOptions, Problem};
 use crate::matrix::{Cluster, Matrix, Selection, load_without_steps, read_single_step};
 use crate::plan::{self, Command, Facts, Plan, Planner, Strays, Subject};
@@ -15,7 +16,7 @@ use crate::reuse::{Files, Marks, Reader};
 use crate::run::{self, Kitchen, RunHandle};
 use crate::snapshots::Store;
 use crate::state::{ClusterRecord, HeldFaults, Project};
-use crate::verdict::rules::review_plan;
+use crate::verdict::rules::plan::review_plan;
 
 /// All that a session takes from outside.
 #[derive(Clone, Debug, Default)]
@@ -173,14 +174,16 @@ impl Session {
         if matches!(command, Command::Destroy | Command::Test) {
             facts.strays = self.strays();
         }
-        let mut plan = self.planner(&facts).plan(&subjects, command, options)?;
-        for task in &mut plan.tasks {
+        let mut tasks = self
+            .planner(&facts)
+            .plan_tasks(&TABLE, &subjects, command, options)?;
+        for task in &mut tasks {
             task.weak_passes = review_plan(task, self.matrix(), command);
             if options.gate {
                 task.refuse_weak_passes();
             }
         }
-        Ok(plan)
+        Ok(write_plan(command, tasks))
     }
 
     /// The plan for one step on `cluster`. `step` is YAML, as an item of `steps`. If the step passes,
@@ -193,7 +196,11 @@ impl Session {
         let (config, secrets) = (self.configuration(), self.secrets());
         let node = read_single_step(step, cluster, config, self.registry(), secrets)?;
         let facts = Facts::read(self.project(), &[Subject::Cluster(cluster.clone())]);
-        Ok(self.planner(&facts).plan_single_step(cluster, node))
+        let cluster = plan::tree::Cluster::read(&TABLE, cluster);
+        let (command, task) = self
+            .planner(&facts)
+            .plan_single_step(&cluster, read_node(&node));
+        Ok(write_plan(command, vec![task]))
     }
 
     /// Whether `cluster` has a fault in force that [`Session::plan_step`] has not left on purpose.
@@ -239,7 +246,13 @@ impl Session {
         control: run::Control,
     ) -> RunHandle {
         let config = Some(self.configuration.clone());
-        run::start_with_config(plan, self.kitchen.clone(), config, options, control)
+        run::start_with_config(
+            read_plan(plan),
+            self.kitchen.clone(),
+            config,
+            options,
+            control,
+        )
     }
 
     /// The saved disks of the project.

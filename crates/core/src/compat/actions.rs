@@ -1,11 +1,13 @@
 //! Converts between the released `Action` and `Shape`, and the steps.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
-use super::carrier::{CARRIER, Placeholder, added_keys};
+use super::carrier::{Placeholder, added_keys};
 use crate::matrix::steps::declare::Encoded;
-use crate::matrix::{Action, ReinstallSettings, Shape, Step};
-use crate::step::entry::EncodeStep;
+use crate::matrix::{Action, ReinstallSettings, Shape};
+use crate::step::entry::{DecodeBlock, EncodeStep};
 use crate::step::{Execute, ExecuteBlock};
 use crate::steps::blocks::{chaos, concurrent, during, rolling, sequence};
 use crate::steps::checks::{exec, heartbeat, run, wait, workload};
@@ -27,10 +29,10 @@ macro_rules! conversions {
             }
         })*
 
-        fn decode(action: Action, keys: Option<&Value>) -> Box<dyn Execute> {
+        fn decode_released(action: Action, keys: Option<&Value>) -> Arc<dyn Execute> {
             match action {
-                $($($action)* => Box::new($module::$type $({ $($field,)* $($added: added_keys(keys))? })?),)*
-                Action::Fault { fault, lasts } => Box::new(FaultStep { fault: fault.decode(), lasts }),
+                $($($action)* => Arc::new($module::$type $({ $($field,)* $($added: added_keys(keys))? })?),)*
+                Action::Fault { fault, lasts } => Arc::new(FaultStep { fault: fault.decode(), lasts }),
             }
         }
     };
@@ -57,35 +59,33 @@ conversions! {
     chaos::ChaosStep { chaos } = [Action::Chaos(chaos)];
 }
 
-impl Action {
-    /// For an action without a step, which has no further keys.
-    pub(crate) fn behavior(&self) -> Box<dyn Execute> {
-        decode(self.clone(), None)
-    }
+/// `keys` is the content of the step's carrier.
+pub(super) fn decode_action(action: &Action, keys: Option<&Value>) -> Arc<dyn Execute> {
+    let carried = keys
+        .and_then(|keys| (table::find(&Placeholder::of_action(action)?.word)?.decode_step)(keys));
+    carried.unwrap_or_else(|| decode_released(action.clone(), keys))
 }
 
-impl Step {
-    pub(crate) fn behavior(&self) -> Box<dyn Execute> {
-        let keys = self.overrides.values.get(CARRIER);
-        let carried = keys.and_then(|keys| {
-            (table::find(&Placeholder::of_action(&self.action)?.word)?.decode_step)(keys)
-        });
-        carried.unwrap_or_else(|| decode(self.action.clone(), keys))
+impl DecodeBlock for concurrent::Concurrent {}
+impl DecodeBlock for sequence::Sequence {}
+impl DecodeBlock for during::During {}
+impl DecodeBlock for rolling::Rolling {}
+
+pub(super) fn decode_shape(shape: &Shape) -> Arc<dyn ExecuteBlock> {
+    match shape {
+        Shape::Concurrent(_) => Arc::new(concurrent::Concurrent),
+        Shape::Sequence(_) => Arc::new(sequence::Sequence),
+        Shape::During { beside, .. } => Arc::new(during::During {
+            background_count: beside.len(),
+        }),
+        Shape::Rolling { back, rules, .. } => Arc::new(rolling::Rolling {
+            back_count: back.len(),
+            rules: rules.clone(),
+        }),
     }
 }
 
 impl Shape {
-    pub(crate) fn behavior(&self) -> Box<dyn ExecuteBlock + '_> {
-        match self {
-            Self::Concurrent(steps) => Box::new(concurrent::Concurrent { steps }),
-            Self::Sequence(steps) => Box::new(sequence::Sequence { steps }),
-            Self::During { beside, steps } => Box::new(during::During { beside, steps }),
-            Self::Rolling { turns, back, rules } => {
-                Box::new(rolling::Rolling { turns, back, rules })
-            }
-        }
-    }
-
     /// The one number of a block that the stored hashes of `--reuse` include.
     pub(crate) fn hashed_count(&self) -> usize {
         match self {

@@ -2,6 +2,7 @@
 //!
 //! - The keys of a step for which its `Action` has no place are in [`CARRIER`] of `Step::overrides`.
 //! - A new step is an `Action::Exec`, or without a member an `Action::Run`, with a [`Placeholder`].
+//! - A new block is a `Shape::Sequence` whose last child is such a step, with the keys of the block.
 //! - A new fault is a `Fault::Own` in a plan and a `Damage::Command` on disk, both with a [`Placeholder`].
 
 use std::sync::Arc;
@@ -13,10 +14,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::matrix::steps::declare::Encoded;
-use crate::matrix::{self, Action, OwnFault, Step};
+use crate::matrix::{self, Action, OwnFault, Shape, Step, StepNode};
 use crate::state::{Damage, Impact, Site};
-use crate::step::entry::EncodeStep;
-use crate::step::{Declare, DescribeFault, EncodeFault, Fault, Syntax};
+use crate::step::entry::{DecodeBlock, EncodeStep};
+use crate::step::{
+    Content, Declare, DeclareBlock, DescribeFault, EncodeFault, ExecuteBlock, Fault, Form, Parsed,
+    Syntax,
+};
 use crate::steps::faults::network::narrowed::Narrowed;
 use crate::steps::table;
 
@@ -123,6 +127,51 @@ impl<T: Declare + DescribeFault + Serialize + DeserializeOwned> EncodeFault for 
     fn from_keys(keys: &Value) -> Option<Self> {
         T::deserialize(keys).ok()
     }
+}
+
+impl<T: DeclareBlock + DeserializeOwned> DecodeBlock for T {
+    fn from_keys(keys: &Value) -> Option<Self> {
+        T::deserialize(keys).ok()
+    }
+}
+
+impl Content {
+    /// The content of a block that has no released `Shape`.
+    #[cfg_attr(
+        not(test),
+        expect(
+            dead_code,
+            reason = "only the example of CONTRIBUTING.md is such a block"
+        )
+    )]
+    pub fn of_block<T: DeclareBlock + Serialize>(block: &T, children: Vec<Parsed>) -> Self {
+        let encoded = Encoded {
+            action: Action::Run {
+                command: Placeholder::command(T::FORM.word, "", Value::Null),
+                environment: Default::default(),
+                cwd: None,
+            },
+            keys: Some(json!(block)),
+        };
+        let carrier = Arc::new(encoded.into_step(T::FORM.word.into(), Section::default()));
+        Self::new(children, move |content, cast| {
+            let mut steps = Parsed::resolve_all(&content.children, cast);
+            if !steps.is_empty() {
+                steps.push(StepNode::Step(carrier.clone()));
+            }
+            Shape::Sequence(steps)
+        })
+    }
+}
+
+/// The form and the code of the block that `node` stands for, if it is the carrier of one.
+pub(super) fn carried_block(node: &StepNode) -> Option<(&'static Form, Arc<dyn ExecuteBlock>)> {
+    let StepNode::Step(step) = node else {
+        return None;
+    };
+    let entry = table::find(&Placeholder::of_action(&step.action)?.word)?;
+    let block = (entry.decode_block)(step.overrides.values.get(CARRIER)?)?;
+    Some((&entry.form, block))
 }
 
 /// The keys that a released step has gained, from the content of its carrier.

@@ -227,8 +227,4 @@ impl Shape {
             Self::Rolling { .. } => ActionKind::Rolling,
         }
     }
-
-    pub(crate) fn form(&self) -> &'static Form {
-        self.kind().form()
-    }
 }

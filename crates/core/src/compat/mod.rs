@@ -1,27 +1,23 @@
-//! Converts between the steps and the released types, which cannot grow.
+//! The door of the library: converts between the released types, which cannot grow, and the typed steps.
 //!
-//! A plan holds released values, because programs may edit it. The layers get a step from them with
-//! `Step::form`, `Step::behavior`, `Shape::behavior` and `Broken::decode`. Released functions take no
-//! table of steps, so this module is their one way up to `steps`.
+//! `door` has the released functions that take steps. They convert with `tree`, and call the layers. The
+//! other files give each step, fault and block its released form.
 
 mod actions;
 mod carrier;
-mod failures;
+pub(crate) mod door;
 mod faults;
 mod kinds;
+mod mutation;
 mod narrowed;
-mod phases;
 mod power;
-mod stored;
+pub(crate) mod stored;
 #[cfg(test)]
 mod tests;
-mod wording;
+pub(crate) mod tree;
 
 pub(crate) use carrier::CARRIER;
-pub(crate) use failures::{FailureKind, GATE_REFUSAL, STALLED, exit_code_of, has_run};
 pub use kinds::ACTIONS;
-pub(crate) use phases::*;
-pub(crate) use wording::restore_former_wording;
 
 pub use crate::steps::blocks::chaos::schedule::{Strike, schedule};
 pub use crate::steps::blocks::chaos::shrink::Suspect;

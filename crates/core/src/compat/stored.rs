@@ -7,15 +7,15 @@ use banquet_sdk::Power;
 
 use super::carrier::Placeholder;
 use crate::matrix::{Fault as Planned, Inside, OwnFault};
-use crate::state::{Broken, Damage, Impact, Site};
+use crate::state::{Broken, Damage, Site};
 use crate::step::clock::micros;
-use crate::step::{Fault, LinkEffect};
+use crate::step::{Fault, LedgerEntry};
 
 /// The time that a released version gives to the undoing of one of its own faults.
 const SCRIPT_SECONDS: f64 = 60.0;
 
 /// A fault that was read back, with as much of its value as `undo` needs.
-pub(crate) struct StoredFault {
+pub(super) struct StoredFault {
     pub fault: Box<dyn Fault>,
     pub tag: String,
 }
@@ -47,24 +47,14 @@ impl Planned {
 impl Damage {
     /// Whether the member cannot answer.
     pub fn is_of_power(&self) -> bool {
-        self.impact().is_power()
+        self.decode().fault.impact().is_power()
     }
 
     pub fn is_of_links(&self) -> bool {
-        self.impact().is_links()
+        self.decode().fault.impact().is_links()
     }
 
-    fn impact(&self) -> Impact {
-        match self {
-            // The ledger asks very often, so this avoids parsing the command.
-            Self::Command { undo, site, .. } if Placeholder::parse(undo).is_none() => {
-                Impact::At(*site)
-            }
-            _ => self.decode().fault.impact(),
-        }
-    }
-
-    pub(crate) fn decode(&self) -> StoredFault {
+    pub(super) fn decode(&self) -> StoredFault {
         let planned = match *self {
             Self::Off => Planned::Power(Power::Stop),
             Self::Frozen => Planned::Power(Power::Pause),
@@ -100,25 +90,12 @@ impl Damage {
     }
 }
 
-impl Broken {
-    pub(crate) fn decode(&self) -> StoredFault {
-        self.what.decode()
-    }
-
-    pub(crate) fn impact(&self) -> Impact {
-        self.what.impact()
-    }
-
-    pub(crate) fn link_effect(&self) -> Option<LinkEffect> {
-        self.decode().fault.link_effect()
-    }
-
-    /// For messages: the stored command that undoes it.
-    pub(crate) fn undo_command(&self) -> Option<&str> {
-        match &self.what {
-            Damage::Command { undo, .. } => Some(undo),
-            _ => None,
-        }
+pub(crate) fn read_fault(stored: Broken) -> LedgerEntry {
+    let StoredFault { fault, tag } = stored.what.decode();
+    LedgerEntry {
+        stored,
+        fault: fault.into(),
+        tag,
     }
 }
 

@@ -70,8 +70,12 @@ fn faults_are_stored_as_in_the_last_release_and_read_back() {
         assert_eq!(fault.decode().to_planned(), *fault, "{text}");
         let stored = entry(fault.decode().to_stored("T"));
         assert_eq!(json!(stored.what), expected, "{text}");
-        assert_eq!(stored.impact(), fault.decode().impact(), "{text}");
-        let read = stored.decode();
+        assert_eq!(
+            stored.what.decode().fault.impact(),
+            fault.decode().impact(),
+            "{text}"
+        );
+        let read = stored.what.decode();
         assert_eq!(read.fault.to_stored(&read.tag), stored.what, "{text}");
     }
 }
@@ -86,7 +90,10 @@ fn stored_fault_of_a_newer_version_cannot_be_undone_by_mistake() {
     let stored = json!(fault.decode().to_stored("T"))
         .to_string()
         .replace("hide", "later");
-    let unknown = entry(serde_json::from_str(&stored).unwrap()).decode().fault;
+    let unknown = entry(serde_json::from_str(&stored).unwrap())
+        .what
+        .decode()
+        .fault;
     let crate::matrix::Fault::Own(own) = unknown.to_planned() else {
         panic!("{stored}")
     };
@@ -132,7 +139,7 @@ async fn edited_action_of_a_plan_is_the_one_that_runs() {
     else {
         panic!("{plan:?}")
     };
-    Arc::make_mut(step).action = super::start_command("exit 7 # real-".into());
+    Arc::make_mut(step).action = crate::matrix::phases::start_command("exit 7 # real-".into());
     let summary = cluster.run(plan).await;
     assert!(
         matches!(&summary.outcome, Outcome::Failed(it) if it.message.contains("exit code 7")),
@@ -165,8 +172,12 @@ fn placeholders_that_a_release_stored_lose_nothing() {
         placeholders.retain(|stored| stored.undo_command().is_some());
         assert_eq!(placeholders.len(), 8);
         for stored in placeholders {
-            assert!(stored.link_effect().is_some(), "{}", stored.step);
-            let read = stored.decode();
+            assert!(
+                stored.what.decode().fault.link_effect().is_some(),
+                "{}",
+                stored.step
+            );
+            let read = stored.what.decode();
             assert_eq!(read.fault.to_stored(&read.tag), stored.what);
         }
     }

@@ -6,6 +6,7 @@ mod place;
 pub(crate) mod seconds;
 #[cfg(test)]
 mod tests;
+pub(crate) mod wording;
 
 use std::time::Duration;
 

@@ -12,6 +12,7 @@ mod confirmation;
 mod coverage;
 mod experiment;
 mod explorer;
+mod failure;
 mod findings;
 mod lab;
 mod observation;

@@ -10,6 +10,7 @@ mod model;
 mod multisuites;
 mod names;
 pub mod pattern;
+pub(crate) mod phases;
 mod plugins;
 mod salvage;
 pub mod schema;

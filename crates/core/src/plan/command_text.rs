@@ -11,7 +11,8 @@ use regex::Regex;
 
 use super::task::CommandFacts;
 use crate::expression::{OUTPUTS, ROOTS};
-use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
+use crate::matrix::Instance;
+use crate::plan::tree::{Action, Cluster, Step, StepNode};
 use crate::registry::Registry;
 
 /// Programs that connect to the host of a URL among their arguments.
@@ -37,7 +38,7 @@ pub(crate) fn posix_command(
     step: Option<&Step>,
 ) -> Option<String> {
     let is_posix = |on: Option<&Instance>| on.map_or(!IS_WINDOWS, |it| it.shell() == Shell::Posix);
-    if let Some((kind, member)) = action.form().user_code().zip(member) {
+    if let Some((kind, member)) = action.form.user_code().zip(member) {
         let changed = step
             .filter(|it| !it.overrides.values.is_empty())
             .map(|it| member.for_step(it));

@@ -3,7 +3,8 @@
 
 use std::fmt::Write;
 
-use crate::matrix::{Cluster, StepNode, each};
+use crate::matrix::Cluster;
+use crate::plan::tree::{StepNode, each};
 
 /// Hash of the step's own settings, and of those of the plugins that it uses in `cluster`. What the
 /// files of the project hold is no part of it.
@@ -21,7 +22,7 @@ pub fn inputs(node: &StepNode, cluster: &Cluster) -> String {
         let _ = write!(
             text,
             "{}\n{:?}\n{expected:?}\n{:?}\n",
-            step.text, step.action, step.overrides.values
+            step.text, step.released.action, step.overrides.values
         );
         for member in step.suites().filter_map(|suite| cluster.member(suite)) {
             for kind in step.form().plugins {

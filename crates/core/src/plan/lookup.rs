@@ -9,8 +9,9 @@ use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, show
 
 use super::context;
 use super::planner::Planner;
-use super::task::{FoundTests, Item, Subject, Task, Verified};
-use crate::matrix::{Instance, Step, each};
+use super::task::{FoundTests, Subject, Verified};
+use crate::matrix::{self, Instance};
+use crate::plan::tree::{Item, Step, Task, each};
 
 /// Where the tests of a verify are looked for, and whether there must be any.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,11 +26,13 @@ pub struct Sought {
 }
 
 impl Sought {
-    /// For an action on `instance`: that of `step`, or of the instance by itself, whose tests are
-    /// where the steps look that verify it.
-    pub fn of(task: &Task, instance: &Instance, step: Option<&Step>) -> Self {
-        let own = |step: &&Step| step.form().runs_tests;
-        let steps: Vec<&Step> = match (step.filter(own), &task.cluster) {
+    /// See [`Sought::of`]. `verify` is a step that runs tests.
+    pub(crate) fn of_verify(
+        task: &super::task::Task,
+        instance: &Instance,
+        verify: Option<&matrix::Step>,
+    ) -> Self {
+        let steps: Vec<&matrix::Step> = match (verify, &task.cluster) {
             (Some(step), _) => vec![step],
             (None, Some(cluster)) => {
                 let steps = cluster.verifies(&instance.suite).iter();
@@ -45,11 +48,11 @@ impl Sought {
         });
         let mut names: Vec<String> = Vec::new();
         // Who names the directory means it: other tests are no substitute.
-        if let [Step { options, .. }] = steps[..] {
+        if let [matrix::Step { options, .. }] = steps[..] {
             names.extend(options.tests_dir.clone());
         }
         let alone = !names.is_empty();
-        let multisuites = cluster.map(|cluster| cluster.multisuites_of(step.filter(own)));
+        let multisuites = cluster.map(|cluster| cluster.multisuites_of(verify));
         for name in named
             .chain(multisuites.into_iter().flatten())
             .chain([&instance.suite])
@@ -104,11 +107,17 @@ pub(super) fn wrong_tests_dir(
 }
 
 fn verified(instance: &str, step: Option<&Step>) -> Verified {
-    let address = step.map(|step| std::ptr::from_ref(step).addr());
+    let address = step.map(|step| Arc::as_ptr(&step.released).addr());
     (instance.to_owned(), address)
 }
 
 impl Task {
+    /// Where an action on `instance` looks for tests.
+    pub fn sought(&self, instance: &Instance, step: Option<&Step>) -> Sought {
+        let verify = step.filter(|step| step.form().runs_tests);
+        Sought::of_verify(self, instance, verify.map(|step| &*step.released))
+    }
+
     pub(super) fn shadowed_tests(
         &self,
         instance: &str,
@@ -141,7 +150,7 @@ impl Planner<'_> {
         let mut wanted: Vec<(Arc<Instance>, Option<Arc<Step>>)> = Vec::new();
         for item in &task.items {
             match item {
-                Item::All { action, members } if action.form().runs_tests => {
+                Item::All { action, members } if action.form.runs_tests => {
                     wanted.extend(members.iter().map(|it| (it.clone(), None)));
                 }
                 Item::Step { node, .. } => each(node, &mut |step| {
@@ -156,7 +165,7 @@ impl Planner<'_> {
             }
         }
         for (instance, step) in wanted {
-            let sought = Sought::of(task, &instance, step.as_deref());
+            let sought = task.sought(&instance, step.as_deref());
             let Some((name, lookup)) = self.looked_up(&instance, &sought) else {
                 continue;
             };

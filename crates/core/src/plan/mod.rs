@@ -8,47 +8,46 @@ mod command_text;
 mod commands;
 mod context;
 mod facts;
-mod inputs;
+pub(crate) mod inputs;
 mod lookup;
 mod obstacle;
 mod planner;
 mod ports;
-mod render;
+pub(crate) mod render;
 mod request;
 mod task;
 #[cfg(test)]
 mod tests;
-mod title;
+pub(crate) mod title;
+pub(crate) mod tree;
 pub(crate) mod url;
 
+pub use crate::compat::door::{case, inputs, misnamed, number, render, title};
 pub use crate::compat::{Strike, Suspect, schedule};
 pub(crate) use api::abilities::Abilities;
 pub(crate) use api::describe::{Describe, DescribeBlock, PlannedStep, Request, UserCommand};
 pub(crate) use api::fault::{DescribeFault, Persistence};
 pub(crate) use api::requirements::Requirements;
-pub(crate) use checks::expressions::mentions_port;
-pub use checks::expressions::{Misnamed, misnamed};
+pub use checks::expressions::Misnamed;
+pub(crate) use checks::expressions::{find_misnamed, mentions_port};
 pub(crate) use command_text::{host_words, posix_command, runs_one_of};
-pub use commands::cluster::number;
+pub(crate) use commands::cluster::find_step_number;
 pub use commands::mutation::Mutation;
 pub use commands::shrink::fewest;
 pub use commands::strays::{Strays, as_made, made_otherwise};
 pub use context::{context, context_of};
 pub(crate) use context::{name_peers_file, plugin_context};
 pub use facts::Facts;
-pub use inputs::inputs;
 pub use lookup::Sought;
 pub use obstacle::Obstacle;
 pub(crate) use obstacle::{module_without_machine, no_machine};
 pub(crate) use ports::{
     MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };
-pub use render::render;
-pub use task::FoundTests;
 pub(crate) use task::{CommandFacts, Gap};
+pub use task::{FoundTests, Item, Plan, Subject, Task};
 pub(crate) use title::TitleUse;
 
 pub use planner::Planner;
 pub use request::{Command, DestroyPolicy, Error, Options};
-pub use task::{Item, Plan, Subject, Task};
-pub use title::{and_more, case, title};
+pub use title::and_more;

@@ -3,7 +3,8 @@
 use super::command_text::classify_expected_failures;
 use super::facts::Facts;
 use super::request::{Command, Error, Options};
-use super::task::{Plan, Subject};
+use super::task::Subject;
+use super::tree::{ClusterReader, StepTable, Task};
 use crate::matrix::Matrix;
 use crate::registry::Registry;
 use crate::state::{HeldFaults, Project};
@@ -20,19 +21,33 @@ pub struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// What `command` will do to `subjects`. What keeps a task from running is in its
-    /// `Task::obstacles`; the plan can be printed nevertheless.
-    pub fn plan(
+    /// See [`Planner::plan`].
+    pub(crate) fn plan_tasks(
         &self,
+        table: &'static StepTable,
         subjects: &[Subject],
         command: Command,
         options: &Options,
-    ) -> Result<Plan, Error> {
+    ) -> Result<Vec<Task>, Error> {
         let mut tasks = Vec::with_capacity(subjects.len());
+        let mut clusters = ClusterReader::new(table);
         for subject in subjects {
             let mut task = match subject {
-                Subject::Instance(instance) => self.instance(instance, command, options)?,
-                Subject::Cluster(cluster) => self.cluster(cluster, command, options)?,
+                Subject::Instance(instance) => {
+                    let mut known = self.matrix.clusters.iter();
+                    let cluster =
+                        known.find(|cluster| instance.cluster.as_ref() == Some(&cluster.name));
+                    let cluster = cluster.map(|cluster| clusters.read(cluster));
+                    self.instance(
+                        Task::new(table, subject.clone(), cluster),
+                        instance,
+                        command,
+                        options,
+                    )?
+                }
+                Subject::Cluster(cluster) => {
+                    self.cluster(&clusters.read(cluster), command, options)?
+                }
             };
             if options.failed && task.items.is_empty() {
                 continue;
@@ -46,7 +61,7 @@ impl Planner<'_> {
                 && let Some(record) = self.facts.records.get(&cluster.name)
                 && !task.begins_anew()
             {
-                task.left.clone_from(&record.broken);
+                task.released.left.clone_from(&record.broken);
                 if task.keeps_held_faults && !task.left.is_empty() {
                     let held = HeldFaults::read(&self.project.kitchen(), &cluster.name);
                     task.left.retain(|fault| !held.contains(fault));
@@ -75,6 +90,6 @@ impl Planner<'_> {
         if options.failed && tasks.is_empty() {
             return Err(Error::NothingFailed);
         }
-        Ok(Plan { command, tasks })
+        Ok(tasks)
     }
 }

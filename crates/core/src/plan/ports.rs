@@ -11,9 +11,10 @@ use crate::config::for_each_text;
 use crate::expression::{
     Endpoint, Names, Owner, Vocabulary, host_and_port, parse_port, read, read_setting,
 };
-use crate::matrix::{Cluster, Instance, Step, each};
+use crate::matrix::Instance;
 use crate::plan::api::describe::Request;
 use crate::plan::checks::expressions::mentions_port;
+use crate::plan::tree::{Cluster, Step, each};
 
 /// In a cluster with more ports, only those of expressions count. The size of a process's
 /// environment and the number of sockets are limited.
@@ -120,7 +121,11 @@ pub fn suite_variable(suite: &str, suffix: &str) -> String {
 }
 
 /// The members that `owner` means in a value of `own`.
-pub fn owners<'a>(cluster: &'a Cluster, owner: &Owner, own: Option<&Instance>) -> Vec<&'a str> {
+pub fn owners<'a>(
+    cluster: &'a crate::matrix::Cluster,
+    owner: &Owner,
+    own: Option<&Instance>,
+) -> Vec<&'a str> {
     let members: Vec<_> = match owner {
         Owner::Suite(suite) => cluster.member(suite).into_iter().collect(),
         Owner::Own => Vec::from_iter(own.and_then(|it| cluster.member(&it.suite))),
@@ -163,7 +168,8 @@ impl<'a> Search<'a> {
         for text in sections.into_iter().flat_map(section_texts) {
             self.scan_text(text, Some(member));
         }
-        for step in member.service.start.iter().chain(&member.service.ready) {
+        let services = &self.cluster.services;
+        for step in services.start(member).iter().chain(services.ready(member)) {
             self.scan_step(step, Some(member));
         }
         let settings = &member.driver.section.values;
@@ -251,7 +257,8 @@ mod tests {
         );
         let config = crate::matrix::tests::load(&text).unwrap();
         let matrix = Matrix::build(&config, &NoPlugins).unwrap();
-        let ports = NamedPorts::find(&matrix.clusters[0]).0;
+        let cluster = Cluster::read(&crate::compat::tree::TABLE, &matrix.clusters[0]);
+        let ports = NamedPorts::find(&cluster).0;
         let ports = ports.iter();
         ports.map(|(it, port)| port_variable(it, *port)).collect()
     }

@@ -7,22 +7,22 @@ use banquet_sdk::wording::time;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::Value;
 
-use super::request::DestroyPolicy;
-use super::task::{Item, Plan, Task};
+use super::request::{Command, DestroyPolicy};
 use super::title::title;
 use crate::config::escaped;
-use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions};
+use crate::matrix::{Instance, Kind, StepOptions};
 use crate::plan::api::describe::PlannedStep;
+use crate::plan::tree::{Item, Step, StepNode, Task};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
 /// Values of secrets are masked.
-pub fn render(plan: &Plan) -> String {
+pub fn render(command: Command, tasks: &[Task]) -> String {
     let mut out = String::new();
-    for (index, task) in plan.tasks.iter().enumerate() {
+    for (index, task) in tasks.iter().enumerate() {
         if index > 0 {
             out.push('\n');
         }
-        Printer(&mut out).task(plan, task);
+        Printer(&mut out).task(command, task);
     }
     out
 }
@@ -35,10 +35,10 @@ impl Printer<'_> {
         let _ = writeln!(self.0, "{:width$}{text}", "", width = depth * 2);
     }
 
-    fn task(&mut self, plan: &Plan, task: &Task) {
+    fn task(&mut self, command: Command, task: &Task) {
         self.line(
             0,
-            format_args!("{} {}", plan.command.word(), task.subject.name()),
+            format_args!("{} {}", command.word(), task.subject.name()),
         );
         for obstacle in &task.obstacles {
             self.line(1, format_args!("cannot run: {}", obstacle.message));
@@ -139,11 +139,8 @@ impl Printer<'_> {
                     .all(|it| it.is_compose_service()) => {}
             Item::Gossip(members) => self.line(2, format_args!("gossip: {}", names(members))),
             Item::All { action, members } => {
-                self.line(
-                    2,
-                    format_args!("{}: {}", action.form().word, names(members)),
-                );
-                if action.form().runs_tests {
+                self.line(2, format_args!("{}: {}", action.form.word, names(members)));
+                if action.form.runs_tests {
                     for line in members.iter().flat_map(|it| task.describe_tests(it, None)) {
                         self.line(4, line);
                     }
@@ -169,7 +166,7 @@ impl Printer<'_> {
                 self.step(depth + 2, task, step, number);
             }
             StepNode::Block(block) => {
-                let kind = block.shape.behavior().describe_order();
+                let kind = block.shape.behavior.describe_order();
                 let group_title = block.options.group.as_ref().map(|_| title(node));
                 let name = group_title.as_ref().or(block.options.name.as_ref());
                 let name = name.map_or_else(|| kind.clone(), |name| format!("{name}: {kind}"));
@@ -181,7 +178,7 @@ impl Printer<'_> {
                     let left = block.left_out().join(", ");
                     self.line(depth + 2, format_args!("run in part, left out: {left}"));
                 }
-                for (index, node) in block.shape.children().enumerate() {
+                for (index, node) in block.shape.children.iter().enumerate() {
                     let number = format!("{number}.{}", block.number(index));
                     self.node(depth + 1, &number, task, node);
                 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
 use super::title::and_more;
+use super::tree::{self, StepTable};
 use crate::matrix::{Action, Cluster, Instance, Step, StepNode, WeakPass};
 use crate::state::Broken;
 
@@ -99,6 +100,8 @@ pub struct Task {
     pub(crate) omits_all_checks: bool,
     /// Whether it tests a member, in a plan without its cluster.
     pub(crate) omits_cluster: bool,
+    /// For `reuse`, whose released functions take this type.
+    pub(crate) read_action: fn(&Step) -> tree::Action,
 }
 
 /// Something that a task does not run. Directories are as they are shown to the user.
@@ -141,13 +144,9 @@ pub(crate) struct CommandFacts {
     pub named_suites: Vec<String>,
 }
 
-pub(super) fn is_approval(step: &Step) -> bool {
-    step.form().needs_person
-}
-
 impl Task {
     /// A task without any work.
-    pub(super) fn new(subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
+    pub(super) fn new(table: &StepTable, subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
         Self {
             subject,
             cluster,
@@ -170,6 +169,7 @@ impl Task {
             keeps_held_faults: false,
             omits_all_checks: false,
             omits_cluster: false,
+            read_action: table.read_action,
         }
     }
 
@@ -180,14 +180,6 @@ impl Task {
         } else {
             command.word()
         }
-    }
-
-    /// The number of the first step that it runs.
-    pub(crate) fn first_step(&self) -> Option<usize> {
-        self.items.iter().find_map(|item| match item {
-            Item::Step { number, .. } => Some(*number),
-            _ => None,
-        })
     }
 
     /// The member that `step` acts on.
@@ -233,31 +225,6 @@ impl Task {
         Some(format!(
             "no `driver` is set for {first}{others}: converges, hooks and faults there only pretend"
         ))
-    }
-
-    /// Whether anything in it gives a verdict.
-    pub fn checks(&self) -> bool {
-        self.items.iter().any(|item| match item {
-            Item::All { action, .. } => action.form().runs_tests,
-            Item::Step { node, .. } => node.checks(),
-            _ => false,
-        })
-    }
-
-    /// Whether a step of it waits for a person.
-    pub fn needs_approval(&self) -> bool {
-        let mut items = self.items.iter();
-        items.any(|item| matches!(item, Item::Step { node, .. } if node.has(&is_approval)))
-    }
-
-    /// Whether the work begins with the end of all that could be broken.
-    pub fn begins_anew(&self) -> bool {
-        let all = match &self.cluster {
-            Some(cluster) => cluster.members.len(),
-            None => self.subject.members().len(),
-        };
-        matches!(self.items.first(), Some(Item::All { action, members })
-            if action.form().removes_member && members.len() >= all)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::wording::commands;
 
-use crate::matrix::{Block, Step, StepNode};
+use crate::plan::tree::{Block, Step, StepNode};
 
 /// So many steps of a block without a name stand for it.
 pub(super) const SHOWN: usize = 4;
@@ -39,7 +39,7 @@ pub fn title(node: &StepNode) -> String {
 
 /// In `wait db web`, each member may wait for another port.
 fn has_different_details(group: &Block) -> bool {
-    let mut details = group.shape.children().filter_map(|node| match node {
+    let mut details = group.shape.children.iter().filter_map(|node| match node {
         StepNode::Step(step) => Some(step.behavior().title_detail(step, TitleUse::Display)),
         StepNode::Block(_) => None,
     });
@@ -74,9 +74,9 @@ pub(super) fn legacy_title(node: &StepNode) -> String {
 
 /// A block by its kind and the titles of its first steps.
 fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
-    let behavior = block.shape.behavior();
-    let (mut word, steps) = (block.shape.form().word.to_owned(), behavior.main_steps());
-    if let Some(beside) = behavior.background() {
+    let mut word = block.shape.form.word.to_owned();
+    let steps = block.shape.main_steps();
+    if let Some(beside) = block.shape.background() {
         word += &format!(" {}", Vec::from_iter(beside.iter().map(title)).join(", "));
     }
     let first: Vec<_> = steps.iter().take(SHOWN).map(title).collect();
@@ -93,14 +93,14 @@ pub fn case(node: &StepNode) -> String {
         StepNode::Block(block) if block.options.group.is_some() => {
             describe_group(block, TitleUse::Case)
         }
-        StepNode::Block(block) => block.shape.kind().word().into(),
+        StepNode::Block(block) => block.shape.form.word.into(),
     })
 }
 
 /// A step with several members, described like a single step.
 fn describe_group(block: &Block, purpose: TitleUse) -> String {
     let text = block.options.group.as_ref().map_or("", |group| &group.text);
-    match block.shape.children().next() {
+    match block.shape.children.first() {
         Some(StepNode::Step(first)) => described(first, purpose).replacen(&first.text, text, 1),
         _ => text.to_owned(),
     }

@@ -215,7 +215,7 @@ impl<'a> Reader<'a> {
                 "a `{word}` step without `reads` can depend on anything"
             ));
         }
-        if let Some(command) = step.behavior().command() {
+        if let Some(command) = (self.task.read_action)(step).behavior.command() {
             let directory = command
                 .cwd
                 .map_or_else(|| root.clone(), |cwd| root.join(cwd));

@@ -73,7 +73,7 @@ pub fn stages(task: &Task) -> Vec<Stage> {
             is_checkpoint,
         });
     }
-    if let Some(index @ 1..) = converged(&stages) {
+    if let Some(index @ 1..) = converged(task, &stages) {
         stages[index].is_checkpoint = true;
     }
     stages
@@ -81,14 +81,14 @@ pub fn stages(task: &Task) -> Vec<Stage> {
 
 /// The stage before the first one that tests or breaks. Without one, the commands after the last
 /// converge are the test.
-fn converged(stages: &[Stage]) -> Option<usize> {
+fn converged(task: &Task, stages: &[Stage]) -> Option<usize> {
     let tests = |step: &Step| {
         let form = step.form();
         form.user_code() == Some(Kind::Verifier)
             || form.watches
             || matches!(form.effect, Effect::Breaks | Effect::Removes)
             || step.options.idempotent
-            || step.behavior().has_expectation()
+            || (task.read_action)(step).behavior.has_expectation()
     };
     let nodes: Vec<_> = stages.iter().filter_map(|it| it.node.as_ref()).collect();
     let first_test = nodes

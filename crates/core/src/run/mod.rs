@@ -20,14 +20,15 @@ mod reuse;
 mod services;
 
 pub use crate::compat::asker_main;
+pub use crate::compat::door::start;
 pub use crate::event::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
 };
 pub use actions::hooks::check as check_hook;
 pub use control::{Approver, Control};
-pub(crate) use engine::dispatcher::start_with_config;
-pub use engine::dispatcher::{RunHandle, start};
+pub use engine::dispatcher::RunHandle;
+pub(crate) use engine::dispatcher::{Plan, start_with_config};
 pub use events::summary::{StepSummary, SubjectSummary, Summary};
 pub use kitchen::{Kitchen, Options, Stop};
 pub(crate) use monitor::cause::mask_apparent_secrets;

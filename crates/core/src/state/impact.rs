@@ -1,7 +1,11 @@
 //! The part of a cluster that a fault acts on. It decides when the fault ends, and in which order
 //! faults are undone.
 
-use super::record::Site;
+use super::record::{Damage, Site};
+
+/// The entries for a machine that the kitchen itself switches off or pauses.
+pub(crate) const OFF: Damage = Damage::Off;
+pub(crate) const PAUSED: Damage = Damage::Frozen;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Impact {

@@ -17,7 +17,7 @@ pub use error::{Error, Holder, NewerFormat};
 pub use file::StateFile;
 pub use format::Format;
 pub(crate) use held::HeldFaults;
-pub(crate) use impact::Impact;
+pub(crate) use impact::{Impact, OFF, PAUSED};
 pub use lock::{Found, Lock};
 pub use maker::{Maker, is_state};
 pub use project::{Project, project_id, unique_id};
@@ -28,10 +28,9 @@ use std::io::Write;
 use std::path::Path;
 
 use banquet_sdk_tools::files::{if_exists, remove_if_exists};
-use banquet_sdk_tools::scratch;
+use banquet_sdk_tools::{private, scratch};
 
 use banquet_sdk_tools::outside::file as outside;
-use banquet_sdk_tools::private;
 
 /// Largest file, in bytes: a record of a cluster with thousands of steps has some MiB.
 const LARGEST: u64 = 256 << 20;

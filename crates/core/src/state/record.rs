@@ -109,6 +109,14 @@ impl Damage {
 }
 
 impl Broken {
+    /// For messages: the stored command that undoes it.
+    pub(crate) fn undo_command(&self) -> Option<&str> {
+        match &self.what {
+            Damage::Command { undo, .. } => Some(undo),
+            _ => None,
+        }
+    }
+
     /// The instances that it concerns.
     pub fn instances(&self) -> impl Iterator<Item = &String> {
         self.groups.iter().flatten()

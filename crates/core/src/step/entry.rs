@@ -1,10 +1,12 @@
 //! One line of the table of steps.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
 use crate::matrix::steps::declare::{Declare, DeclareBlock, Encoded, Parser};
 use crate::matrix::steps::form::Form;
-use crate::run::api::traits::{Execute, Fault};
+use crate::run::api::traits::{Execute, ExecuteBlock, Fault};
 
 /// Converts a step to released types. `compat` implements it for all that derive serde's traits.
 pub(crate) trait EncodeStep: Sized {
@@ -15,17 +17,25 @@ pub(crate) trait EncodeStep: Sized {
     }
 }
 
+/// Reads the keys of a block back. `compat` implements it for all that derive serde's traits.
+pub(crate) trait DecodeBlock: Sized {
+    fn from_keys(_keys: &Value) -> Option<Self> {
+        None
+    }
+}
+
 pub(crate) struct Entry {
     pub form: Form,
     pub parser: Parser,
-    pub decode_step: fn(&Value) -> Option<Box<dyn Execute>>,
+    pub decode_step: fn(&Value) -> Option<Arc<dyn Execute>>,
+    pub decode_block: fn(&Value) -> Option<Arc<dyn ExecuteBlock>>,
     pub decode_fault: fn(&Value) -> Option<Box<dyn Fault>>,
 }
 
 impl Entry {
     pub const fn step<T: Declare + Execute + EncodeStep + 'static>() -> Self {
         Self {
-            decode_step: |keys| Some(Box::new(T::from_keys(keys)?)),
+            decode_step: |keys| Some(Arc::new(T::from_keys(keys)?)),
             ..Self::new(
                 T::FORM,
                 Parser::Step(|fields, draft| Ok(T::read(fields, draft)?.encode())),
@@ -41,8 +51,11 @@ impl Entry {
         }
     }
 
-    pub const fn block<T: DeclareBlock>() -> Self {
-        Self::new(T::FORM, Parser::Block(T::read))
+    pub const fn block<T: DeclareBlock + ExecuteBlock + DecodeBlock + 'static>() -> Self {
+        Self {
+            decode_block: |keys| Some(Arc::new(T::from_keys(keys)?)),
+            ..Self::new(T::FORM, Parser::Block(T::read))
+        }
     }
 
     const fn new(form: Form, parser: Parser) -> Self {
@@ -50,6 +63,7 @@ impl Entry {
             form,
             parser,
             decode_step: |_| None,
+            decode_block: |_| None,
             decode_fault: |_| None,
         }
     }

@@ -35,6 +35,6 @@ pub fn count_of(number: usize, noun: &str) -> String {
 }
 
 /// A part of the message of a step that failed, but not as `expect_failure` says.
-pub const OTHER_REASON: &str = "failed for another reason than expected";
+pub const OTHER_REASON: &str = crate::event::wording::OTHER_REASON;
 
 pub const AS_EXPECTED: &str = "failed as expected";

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use super::declare::{Draft, Encoded};
 use super::options::OPTION_KEYS;
-use crate::compat;
 use crate::config::count::BASE_NAME;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
 use crate::matrix::model::instance::Service;
 use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
+use crate::matrix::phases;
 use crate::matrix::values::fields::Fields;
 
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -32,7 +32,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
     let mut fields = Fields::new(map, SUITE, sources, problems);
     let mut limit = TimeLimit::new(READY_WITHIN, "the default of `timeout` in `ready`");
     if let Some((written, mut inner)) = node.get("ready").zip(fields.inner("ready")) {
-        let form = compat::ready_form();
+        let form = phases::ready_form();
         inner.declare(form.declared_keys);
         inner.declare(OPTION_KEYS);
         limit = inner.limit("timeout").unwrap_or(limit);
@@ -45,7 +45,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         service.ready_keys = written.as_map().cloned().unwrap_or_default();
     }
     for command in fields.texts("start").unwrap_or_default() {
-        let action = compat::start_command(command).into();
+        let action = phases::start_command(command).into();
         service.start.push(step("start", action, limit.clone()));
     }
     service.base_suite = node.get(BASE_NAME).and_then(Node::as_str).map(String::from);

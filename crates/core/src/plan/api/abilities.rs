@@ -3,7 +3,7 @@
 use banquet_sdk::power_control::PowerFeature;
 use banquet_sdk::{Context, Driver, Error, InsideFault, LinkFault, Power, Shell};
 
-use crate::compat::power_word;
+use crate::matrix::phases::power_word;
 use crate::matrix::{Instance, Kind};
 use crate::plan::context::plugin_context;
 use crate::state::Project;

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::fault::DescribeFault;
 use super::requirements::Requirements;
-use crate::matrix::{Instance, Step, StepNode, WeakPass};
-use crate::plan::task::Task;
+use crate::matrix::{Instance, WeakPass};
 use crate::plan::title::TitleUse;
+use crate::plan::tree::{Step, Task};
 use crate::state::Impact;
 
 pub(crate) trait Describe: Send + Sync {
@@ -104,12 +104,14 @@ pub(crate) trait Describe: Send + Sync {
 }
 
 pub(crate) trait DescribeBlock: Send + Sync {
-    /// The children that its title lists.
-    fn main_steps(&self) -> &[StepNode];
-
-    /// Its first children, if they run beside the main steps and end with them.
-    fn background(&self) -> Option<&[StepNode]> {
+    /// The number of its first children that run beside the others, and end with them.
+    fn background_count(&self) -> Option<usize> {
         None
+    }
+
+    /// The number of its last children that run only after a failure.
+    fn fallback_count(&self) -> usize {
+        0
     }
 
     /// The order of its children, for `kitchen plan`.

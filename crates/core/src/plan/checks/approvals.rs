@@ -1,9 +1,8 @@
 //! Steps `approve` that could not stop anything, and those that a command leaves out.
 
-use crate::matrix::{Step, StepNode};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::request::Command;
-use crate::plan::task::{Item, Task, is_approval};
+use crate::plan::tree::{Item, Step, StepNode, Task};
 
 pub(in crate::plan) fn check(task: &mut Task, command: Command, found: &mut Vec<Obstacle>) {
     for item in &task.items {
@@ -30,8 +29,8 @@ fn refuse_ineffective(node: &StepNode, reason: Option<&str>, found: &mut Vec<Obs
         }
         (StepNode::Step(_), _) => {}
         (StepNode::Block(block), _) => {
-            let beside = block.shape.behavior().background().map_or(0, <[_]>::len);
-            for (index, child) in block.shape.children().enumerate() {
+            let beside = block.shape.background().map_or(0, <[_]>::len);
+            for (index, child) in block.shape.children.iter().enumerate() {
                 let cut_off = (index < beside).then_some("`during` would end it without an answer");
                 refuse_ineffective(child, reason.or(cut_off), found);
             }
@@ -52,11 +51,10 @@ fn left_out(task: &Task) -> Option<String> {
         let follows = |item: &Item| match item {
             Item::Step { number: own, .. } => *own >= number,
             // One member by itself has actions in place of steps.
-            Item::All { action, members }
-                if action.form().provisions || action.form().runs_tests =>
-            {
+            Item::All { action, members } if action.form.provisions || action.form.runs_tests => {
                 let does = |step: &Step| {
-                    step.action == *action && members.iter().any(|it| step.is_on(&it.suite))
+                    step.action.kind == action.kind
+                        && members.iter().any(|it| step.is_on(&it.suite))
                 };
                 steps[*index..].iter().any(|it| it.has(&does))
             }
@@ -70,4 +68,8 @@ fn left_out(task: &Task) -> Option<String> {
         "this command leaves out the approval of step {}, so nobody is asked",
         index + 1
     ))
+}
+
+fn is_approval(step: &Step) -> bool {
+    step.form().needs_person
 }

@@ -9,16 +9,17 @@ use super::living::absent;
 use super::maker::Maker;
 use super::uncertain::ignoring_expressions;
 use super::workstation::report_missing_tool;
-use crate::matrix::{Action, Instance, Kind, PluginUse, Step, StepNode, each};
+use crate::matrix::{Instance, Kind, PluginUse};
 use crate::plan::api::abilities::Abilities;
 use crate::plan::api::requirements::Requirements;
 use crate::plan::commands::cluster::late;
 use crate::plan::context;
-use crate::plan::lookup::{Sought, wrong_tests_dir};
+use crate::plan::lookup::wrong_tests_dir;
 use crate::plan::obstacle::{Obstacle, no_machine};
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::task::{Item, Subject, Task};
+use crate::plan::task::Subject;
+use crate::plan::tree::{Action, Item, Step, StepNode, Task, each};
 
 /// What is looked at.
 struct At<'a> {
@@ -35,7 +36,7 @@ impl Planner<'_> {
         let forgets = |items: &[Item]| {
             let first = items.first();
             matches!(first, Some(Item::All { action, members })
-                if action.form().removes_member && members.len() == task.subject.members().len())
+                if action.form.removes_member && members.len() == task.subject.members().len())
         };
         if command != Command::Destroy && !forgets(&task.items) {
             let names = task.subject.members().iter().map(|it| it.name.as_str());
@@ -87,13 +88,17 @@ impl Planner<'_> {
         self.hosts(task, &mut found);
         super::approvals::check(task, command, &mut found);
         found.dedup();
-        let message = task.doubts.iter().map(|doubt| doubt.message.clone());
-        task.warnings.extend(message);
+        let message = task
+            .released
+            .doubts
+            .iter()
+            .map(|doubt| doubt.message.clone());
+        task.released.warnings.extend(message);
         // For `test` and `verify` it is a weak pass.
         if task.cluster.is_some()
             && !matches!(command, Command::Destroy | Command::Test | Command::Verify)
         {
-            task.warnings.extend(task.missing_driver());
+            task.released.warnings.extend(task.missing_driver());
         }
         task.obstacles = found;
     }
@@ -101,7 +106,7 @@ impl Planner<'_> {
     /// The `ready` of a suite is used after faults, even if no step waits for it.
     fn check_ready_requests(&self, task: &Task, maker: &mut Maker, found: &mut Vec<Obstacle>) {
         for member in task.subject.members() {
-            let ready = member.service.ready.as_ref();
+            let ready = task.services.ready(member);
             let Some(step) = ready.filter(|step| step.behavior().request().is_some()) else {
                 continue;
             };
@@ -138,11 +143,11 @@ impl Planner<'_> {
                 return;
             }
         };
-        if !block.shape.form().is_sequential {
+        if !block.shape.form.is_sequential {
             // What runs at the same time may come first.
             each(node, &mut |step| maker.beside(step));
         }
-        for node in block.shape.children() {
+        for node in &block.shape.children {
             self.in_order(task, node, maker, found);
         }
     }
@@ -176,17 +181,17 @@ impl Planner<'_> {
     ) {
         if let Some(instance) = member {
             // The transport is last in the form, and its problems come first.
-            for kind in action.form().plugins.iter().rev() {
+            for kind in action.form.plugins.iter().rev() {
                 self.uses(instance, *kind, maker, found);
             }
-            match action.form().user_code() {
+            match action.form.user_code() {
                 Some(Kind::Provisioner) => self.provisioning(instance, maker, found),
                 Some(_) => self.tests(at, instance, maker, found),
                 None => {}
             }
         }
         let At { task, step } = *at;
-        let behavior = step.map_or_else(|| action.behavior(), Step::behavior);
+        let behavior = &action.behavior;
         behavior.require(&mut Requirements {
             planner: self,
             task,
@@ -276,7 +281,7 @@ impl Planner<'_> {
         if let Some(tests) = task.found_tests(&instance.name, step) {
             cx.tests_name.clone_from(&tests.name);
         } else {
-            cx.tests_names = Sought::of(task, instance, step).names;
+            cx.tests_names = task.sought(instance, step).names;
             if look_up(&*verifier, &mut cx).is_err() {
                 let lookup =
                     ignoring_expressions(&cx, |cx| look_up(&*verifier, &mut cx.clone()).map(drop));

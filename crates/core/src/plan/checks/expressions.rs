@@ -8,11 +8,11 @@ use regex::Regex;
 
 use crate::config::for_each_text;
 use crate::expression::{Vocabulary, Wrong, exact, read_setting};
-use crate::matrix::{Cluster, Instance, Kind, Matrix, Step, each};
+use crate::matrix::{Instance, Kind, Matrix};
 use crate::plan::Obstacle;
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::task::{Subject, Task};
+use crate::plan::tree::{Cluster, Step, StepTable, Task, each};
 
 /// An expression that cannot be used, and where it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,13 +27,13 @@ const USERS: [Kind; 2] = [Kind::Provisioner, Kind::Verifier];
 
 /// All expressions of a configuration that cannot be used. What only the lack of a cluster makes
 /// wrong is left to the work on the instance.
-pub fn misnamed(matrix: &Matrix) -> Vec<Misnamed> {
+pub fn find_misnamed(table: &'static StepTable, matrix: &Matrix) -> Vec<Misnamed> {
     if matrix.clusters.is_empty() {
         return Vec::new();
     }
     let mut search = Search::default();
     for cluster in &matrix.clusters {
-        search.cluster(cluster);
+        search.cluster(&Cluster::read(table, cluster));
     }
     // Values that suites of clusters share with an instance of none stop only the work on that.
     let mut alone = Search::default();
@@ -58,11 +58,9 @@ impl Planner<'_> {
             return;
         }
         let mut search = Search::default();
-        match &task.subject {
-            Subject::Cluster(cluster) => search.cluster(cluster),
-            Subject::Instance(_) => {
-                search.instances(task.cluster.as_deref(), task.subject.members());
-            }
+        match task.whole_cluster() {
+            Some(cluster) => search.cluster(cluster),
+            None => search.instances(task.cluster.as_deref(), task.subject.members()),
         }
         found.extend(search.found.into_iter().map(|it| Obstacle {
             message: match it.at {
@@ -89,15 +87,16 @@ impl Search {
     }
 
     fn instances(&mut self, cluster: Option<&Cluster>, instances: &[Arc<Instance>]) {
+        let released = cluster.map(|cluster| &*cluster.released);
         let only_rolling = cluster.map(only_rolling).unwrap_or_default();
         for instance in instances {
             for kind in USERS {
                 let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
-                let names = Vocabulary::at_place(cluster, Some(instance), rolling);
+                let names = Vocabulary::at_place(released, Some(instance), rolling);
                 self.section(&instance.plugin(kind).section, &names, |_| true);
             }
             if cluster.is_some() {
-                let names = Vocabulary::at_place(cluster, Some(instance), false);
+                let names = Vocabulary::at_place(released, Some(instance), false);
                 self.section(&instance.lifecycle, &names, mentions_port);
             }
         }

@@ -10,11 +10,12 @@ use banquet_sdk_tools::lookup::shown;
 
 use super::negations::ignored_negations;
 use crate::matrix::actions::Form;
-use crate::matrix::{Action, Cluster, Instance, Kind, Step, StepNode};
+use crate::matrix::{Instance, Kind};
 use crate::plan::lookup::Sought;
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::task::{Gap, Item, Subject, Task};
+use crate::plan::task::Gap;
+use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
@@ -42,7 +43,7 @@ impl Planner<'_> {
                 _ => {}
             }
         }
-        if let (Subject::Cluster(cluster), Command::Test) = (&task.subject, command) {
+        if let (Some(cluster), Command::Test) = (task.whole_cluster(), command) {
             gaps.extend(self.unverified_tests(task, cluster));
             gaps.extend(self.unconverged_members(task, cluster));
         }
@@ -57,14 +58,14 @@ impl Planner<'_> {
         step: Option<&Step>,
         path: &[usize],
     ) -> Vec<Gap> {
-        if !action.form().provisions && !action.form().runs_tests {
+        if !action.form.provisions && !action.form.runs_tests {
             return Vec::new();
         }
         let for_step = step
             .filter(|it| !it.overrides.values.is_empty())
             .map(|it| member.for_step(it));
         let member = for_step.as_ref().unwrap_or(member);
-        if action.form().provisions {
+        if action.form.provisions {
             return self.ignored_setting(member, path).into_iter().collect();
         }
         let Some((chosen, shadowed)) = task.shadowed_tests(&member.name, step) else {
@@ -114,7 +115,7 @@ impl Planner<'_> {
         let (mut gaps, mut sought) = (Vec::new(), HashSet::new());
         for member in &cluster.members {
             for step in cluster.verifies(&member.suite) {
-                sought.extend(Sought::of(task, member, Some(step)).names);
+                sought.extend(Sought::of_verify(task, member, Some(step)).names);
             }
         }
         for member in &cluster.members {

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::matrix::{Instance, Kind, each};
+use crate::matrix::{Instance, Kind};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
 use crate::plan::plugin_context;
-use crate::plan::task::{Item, Task};
+use crate::plan::tree::{Item, Task, each};
 
 impl Planner<'_> {
     /// Notes the hosts in `task`.
@@ -20,7 +20,7 @@ impl Planner<'_> {
         let mut installed: Vec<&Arc<Instance>> = Vec::new();
         for item in &task.items {
             match item {
-                Item::All { action, members } if action.form().installs_host => {
+                Item::All { action, members } if action.form.installs_host => {
                     installed.extend(members);
                 }
                 Item::Step { node, .. } => each(node, &mut |step| {

@@ -9,9 +9,8 @@ use banquet_sdk::Origin;
 use crate::config::for_each_text;
 use crate::expression::{Names, exact, peers};
 use crate::matrix::actions::Form;
-use crate::matrix::{Block, Cluster, Step, StepNode, each};
 use crate::plan::Obstacle;
-use crate::plan::task::Task;
+use crate::plan::tree::{Block, Cluster, Step, StepNode, Task, each};
 
 /// Why a suite's machine is not there, as a clause.
 type Gone = BTreeMap<String, String>;
@@ -65,18 +64,18 @@ impl Walk<'_> {
     }
 
     fn block(&mut self, block: &Block) {
-        let (shape, behavior) = (&block.shape, block.shape.behavior());
-        if shape.form().is_sequential {
-            return shape.children().for_each(|node| self.node(node));
+        let shape = &block.shape;
+        if shape.form.is_sequential {
+            return shape.children.iter().for_each(|node| self.node(node));
         }
         // In another turn than the one that is looked at a member may come to life.
-        for step in changed(shape.children(), |it| it.adds_member) {
+        for step in changed(shape.children.iter(), |it| it.adds_member) {
             self.gone.remove(step.suite.as_deref().unwrap_or_default());
         }
         let before = self.gone.clone();
-        let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match behavior.background() {
-            Some(beside) => (beside.iter().collect(), behavior.main_steps()),
-            None => (shape.children().collect(), &[]),
+        let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match shape.background() {
+            Some(beside) => (beside.iter().collect(), shape.main_steps()),
+            None => (shape.children.iter().collect(), &[]),
         };
         for node in beside {
             self.gone.clone_from(&before);
@@ -86,8 +85,8 @@ impl Walk<'_> {
         for node in steps {
             self.node(node);
         }
-        let created = changed(shape.children(), |it| it.adds_member);
-        for step in changed(shape.children(), |it| it.removes_member) {
+        let created = changed(shape.children.iter(), |it| it.adds_member);
+        for step in changed(shape.children.iter(), |it| it.removes_member) {
             let anew = created.iter().any(|other| other.suite == step.suite);
             if !anew {
                 self.happened(&step);

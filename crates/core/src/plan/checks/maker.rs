@@ -10,9 +10,10 @@ use banquet_sdk::{Origin, PathKind, Section};
 use banquet_sdk_tools::settings::{missing, missing_program};
 use serde_json::Value;
 
-use crate::matrix::{Action, Filter, Instance, Kind, Step};
+use crate::matrix::{Filter, Instance, Kind};
 use crate::plan::Obstacle;
-use crate::plan::task::{Subject, Task};
+use crate::plan::task::Subject;
+use crate::plan::tree::{Action, Step, Task};
 
 /// Follows the work of a task in order.
 #[derive(Debug, Default)]
@@ -96,8 +97,8 @@ impl Maker {
         let Some(member) = member.filter(|it| has_hooks(it)) else {
             return;
         };
-        let mut all = keys(timings, action.form().word);
-        if action.form().runs_tests {
+        let mut all = keys(timings, action.form.word);
+        if action.form.runs_tests {
             // It sets up what is not.
             all.extend(keys(&TIMINGS, "setup"));
         }

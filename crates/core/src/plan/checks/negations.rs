@@ -2,9 +2,10 @@
 
 use banquet_sdk_tools::script::find_ignored_negation;
 
-use crate::matrix::{Action, Instance, Step, StepNode};
+use crate::matrix::Instance;
 use crate::plan::command_text::posix_command;
-use crate::plan::task::{Gap, Item, Task};
+use crate::plan::task::Gap;
+use crate::plan::tree::{Action, Item, Step, StepNode, Task};
 use crate::registry::Registry;
 
 pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
@@ -21,7 +22,7 @@ pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
     };
     for item in &task.items {
         match item {
-            Item::All { action, members } if action.form().runs_tests => {
+            Item::All { action, members } if action.form.runs_tests => {
                 for member in members {
                     add(&[], find(action, Some(member), None));
                 }
@@ -44,7 +45,7 @@ pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
         .iter()
         .filter(|it| it.cluster.is_some())
     {
-        if let Some(ready) = &member.service.ready {
+        if let Some(ready) = task.services.ready(member) {
             let found = find(&ready.action, Some(member), Some(ready));
             add(&[], found.map(|it| format!("{it} in {}", ready.text)));
         }

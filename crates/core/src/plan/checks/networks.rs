@@ -8,7 +8,7 @@ use banquet_sdk::Error;
 use crate::matrix::{Instance, Kind};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
-use crate::plan::task::Task;
+use crate::plan::tree::Task;
 
 /// Stands for the network that the driver creates for the cluster.
 const CLUSTER_NETWORK: &str = "";

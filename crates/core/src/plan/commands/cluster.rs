@@ -4,15 +4,15 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::in_force;
-use crate::compat;
 use crate::matrix::actions::Effect;
-use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
+use crate::matrix::{Instance, Part};
 use crate::plan::Obstacle;
 use crate::plan::inputs::inputs;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, DestroyPolicy, Error, Options};
-use crate::plan::task::{Item, Subject, Task};
+use crate::plan::task::Subject;
 use crate::plan::title::{legacy_title, released_title, title};
+use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task, each};
 
 impl Planner<'_> {
     pub(in crate::plan) fn cluster(
@@ -21,7 +21,11 @@ impl Planner<'_> {
         command: Command,
         options: &Options,
     ) -> Result<Task, Error> {
-        let mut task = Task::new(Subject::Cluster(cluster.clone()), Some(cluster.clone()));
+        let mut task = Task::new(
+            cluster.table,
+            Subject::Cluster(cluster.released.clone()),
+            Some(cluster.clone()),
+        );
         task.resumes = options.resume;
         let members = &cluster.members;
         match command {
@@ -29,12 +33,13 @@ impl Planner<'_> {
             Command::Converge => self.converge(cluster, &mut task),
             Command::Setup => {
                 self.must_exist(members.iter(), &mut task);
-                task.items.push(all(compat::SETUP, members.clone()));
+                task.items
+                    .push(all(task.table.setup.clone(), members.clone()));
             }
             Command::Verify => self.verify(cluster, &mut task),
             Command::Destroy => task
                 .items
-                .push(all(compat::DESTROY, self.all_there_is(cluster))),
+                .push(all(task.table.destroy.clone(), self.all_there_is(cluster))),
             Command::Heal => task.items.push(Item::Heal),
             Command::Snapshot => task.items.push(Item::Snapshot(options.snapshot.clone())),
             Command::Restore => task.items.push(Item::Restore(options.snapshot.clone())),
@@ -45,7 +50,7 @@ impl Planner<'_> {
                     self.creation_where_missing(cluster, &mut task);
                 } else {
                     task.items
-                        .push(all(compat::DESTROY, self.all_there_is(cluster)));
+                        .push(all(task.table.destroy.clone(), self.all_there_is(cluster)));
                     self.creation(initial(cluster), &mut task);
                 }
                 let (mut from, until) = self.range(cluster, options)?;
@@ -78,7 +83,7 @@ impl Planner<'_> {
     fn creation(&self, members: Vec<Arc<Instance>>, task: &mut Task) {
         if !members.is_empty() {
             task.items.push(Item::Gossip(members.clone()));
-            task.items.push(all(compat::CREATE, members));
+            task.items.push(all(task.table.create.clone(), members));
         }
         task.items.push(Item::LateGossip);
     }
@@ -211,9 +216,13 @@ impl Planner<'_> {
         for number in in_force::last_healthy(cluster, until)..=until {
             let whole = &cluster.steps[number - 1];
             let only_verifies = !whole.has(&|it| !it.form().runs_tests)
-                && !whole.all_options().iter().any(|it| it.expect_failure);
-            let part =
-                kept(whole, &mut |it| has_failed(it)).filter(|_| only_verifies && number == until);
+                && !whole
+                    .to_released()
+                    .all_options()
+                    .iter()
+                    .any(|it| it.expect_failure);
+            let part = kept(cluster, whole, &mut |it| has_failed(it))
+                .filter(|_| only_verifies && number == until);
             task.items.push(Item::Step {
                 number,
                 node: part.unwrap_or_else(|| whole.clone()),
@@ -230,7 +239,7 @@ impl Planner<'_> {
         // A state that cannot be read has its own obstacle.
         let is_missing = |name| !self.facts.exists(name) && !self.facts.broken.contains_key(name);
         for member in members.filter(|&member| is_missing(member.name.as_str())) {
-            let cluster = task.subject.name();
+            let cluster = task.subject.name().to_owned();
             task.obstacles.push(Obstacle::new(
                 format!("{} was never created", member.name),
                 vec![format!("Run `kitchen converge {cluster}` before.")],
@@ -242,12 +251,12 @@ impl Planner<'_> {
     fn range(&self, cluster: &Cluster, options: &Options) -> Result<(usize, usize), Error> {
         let last = cluster.steps.len();
         let from = match (&options.from, options.resume) {
-            (Some(step), _) => number(cluster, step)?,
+            (Some(step), _) => find_step_number(cluster, step)?,
             (None, true) => self.first_not_passed(cluster)?,
             (None, false) => 1,
         };
         let until = match &options.until {
-            Some(step) => number(cluster, step)?,
+            Some(step) => find_step_number(cluster, step)?,
             None => last,
         };
         if until < from && from <= last {
@@ -342,13 +351,17 @@ fn numbered(cluster: &Cluster, keep: &mut impl FnMut(&Step) -> bool) -> Vec<Item
         .filter_map(|(index, node)| {
             Some(Item::Step {
                 number: index + 1,
-                node: kept(node, keep)?,
+                node: kept(cluster, node, keep)?,
             })
         })
         .collect()
 }
 
-fn kept(node: &StepNode, keep: &mut impl FnMut(&Step) -> bool) -> Option<StepNode> {
+fn kept(
+    cluster: &Cluster,
+    node: &StepNode,
+    keep: &mut impl FnMut(&Step) -> bool,
+) -> Option<StepNode> {
     let block = match node {
         StepNode::Step(step) => return keep(step).then(|| node.clone()),
         StepNode::Block(block) => block,
@@ -357,27 +370,23 @@ fn kept(node: &StepNode, keep: &mut impl FnMut(&Step) -> bool) -> Option<StepNod
         title: title(node),
         ..Part::default()
     };
-    let mut number = 0;
-    let shape = block.shape.filtered(&mut |child| {
-        number += 1;
-        let kept = kept(child, keep);
+    let mut children = Vec::new();
+    for (child, number) in block.shape.children.iter().zip(1..) {
+        let kept = kept(cluster, child, keep);
         match &kept {
             None => part.left_out.push(title(child)),
             Some(StepNode::Block(inner)) => part.left_out.extend_from_slice(inner.left_out()),
             Some(StepNode::Step(_)) => {}
         }
         part.numbers.extend(kept.is_some().then_some(number));
-        kept
-    })?;
-    Some(StepNode::Block(Arc::new(Block {
-        shape,
-        part: (!part.left_out.is_empty()).then_some(part),
-        ..Block::clone(block)
-    })))
+        children.push(kept);
+    }
+    let part = (!part.left_out.is_empty()).then_some(part);
+    (cluster.table.keep_children)(block, children, part)
 }
 
 /// The number of the step that `step` means: a number, a name, or a step's text.
-pub fn number(cluster: &Cluster, step: &str) -> Result<usize, Error> {
+pub fn find_step_number(cluster: &Cluster, step: &str) -> Result<usize, Error> {
     let steps = &cluster.steps;
     let by_number = step.parse().ok().filter(|n| (1..=steps.len()).contains(n));
     let named = |node: &StepNode| match node {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::matrix::{Cluster, Step, StepNode};
+use crate::plan::tree::{Cluster, Step, StepNode};
 
 /// The faults that the steps before number `from` leave in force, with their numbers, in order.
 fn in_force(cluster: &Cluster, from: usize) -> Vec<(usize, Arc<Step>)> {
@@ -24,7 +24,6 @@ pub(in crate::plan) fn ends_with_block(cluster: &Cluster, path: &[usize]) -> boo
     (1..path.len()).any(|depth| match cluster.node_at(&path[..depth]) {
         Some(StepNode::Block(block)) => block
             .shape
-            .behavior()
             .background()
             .is_some_and(|it| path[depth] <= it.len()),
         _ => false,

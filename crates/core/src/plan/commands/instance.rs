@@ -2,28 +2,29 @@
 
 use std::sync::Arc;
 
-use crate::compat::LIFECYCLE;
-use crate::matrix::{Action, Instance};
+use crate::matrix::Instance;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, Error, Options};
-use crate::plan::task::{Item, Subject, Task};
+use crate::plan::tree::{Action, Item, StepTable, Task};
 
-fn index(word: &str) -> usize {
-    let mut order = LIFECYCLE.iter();
-    let found = order.position(|action| action.form().word == word);
+fn index(table: &StepTable, word: &str) -> usize {
+    let mut order = table.lifecycle().into_iter();
+    let found = order.position(|action| action.form.word == word);
     found.unwrap_or(0)
 }
 
 /// All actions between the last one and `wanted`; one at or before the last is run again alone.
-pub(in crate::plan) fn actions(last: Option<&str>, wanted: &str) -> Vec<Action> {
-    let (last, wanted) = (last.map_or(0, index), index(wanted));
+pub(in crate::plan) fn actions(table: &StepTable, last: Option<&str>, wanted: &str) -> Vec<Action> {
+    let last = last.map_or(0, |word| index(table, word));
+    let wanted = index(table, wanted);
     let first = if wanted <= last { wanted } else { last + 1 };
-    LIFECYCLE[first..=wanted].to_vec()
+    table.lifecycle().map(Action::clone)[first..=wanted].to_vec()
 }
 
 impl Planner<'_> {
     pub(in crate::plan) fn instance(
         &self,
+        mut task: Task,
         instance: &Arc<Instance>,
         command: Command,
         options: &Options,
@@ -45,22 +46,22 @@ impl Planner<'_> {
             Command::Test if options.failed && !self.facts.failed.contains(&instance.name) => {
                 (Vec::new(), None)
             }
-            Command::Test if options.keeps_machines() => {
-                (all(actions(last, "verify")), Some(options.destroy))
-            }
-            Command::Test => (all(LIFECYCLE.to_vec()), Some(options.destroy)),
+            Command::Test if options.keeps_machines() => (
+                all(actions(task.table, last, "verify")),
+                Some(options.destroy),
+            ),
+            Command::Test => (
+                all(task.table.lifecycle().map(Action::clone).into()),
+                Some(options.destroy),
+            ),
             Command::Snapshot => (vec![Item::Snapshot(options.snapshot.clone())], None),
             Command::Restore => (vec![Item::Restore(options.snapshot.clone())], None),
             Command::Heal => (vec![Item::Heal], None),
-            other => (all(actions(last, other.word())), None),
+            other => (all(actions(task.table, last, other.word())), None),
         };
-        let mut clusters = self.matrix.clusters.iter();
-        let cluster = clusters.find(|it| instance.cluster.as_ref() == Some(&it.name));
-        Ok(Task {
-            items,
-            cleanup,
-            ..Task::new(Subject::Instance(instance.clone()), cluster.cloned())
-        })
+        task.items = items;
+        task.cleanup = cleanup;
+        Ok(task)
     }
 }
 
@@ -70,8 +71,8 @@ mod tests {
 
     #[test]
     fn the_state_machine_of_test_kitchen() {
-        use Action::{Converge, Create, Destroy, Setup, Verify};
-        let cases: [(Option<&str>, &str, &[Action]); 9] = [
+        use crate::matrix::ActionKind::{Converge, Create, Destroy, Setup, Verify};
+        let cases: [(Option<&str>, &str, &[_]); 9] = [
             (None, "create", &[Create]),
             (None, "verify", &[Create, Converge, Setup, Verify]),
             (Some("create"), "create", &[Create]),
@@ -83,7 +84,9 @@ mod tests {
             (Some("destroy"), "create", &[Create]),
         ];
         for (last, wanted, expected) in cases {
-            assert_eq!(actions(last, wanted), expected, "{last:?} to {wanted}");
+            let actions = actions(&crate::compat::tree::TABLE, last, wanted);
+            let kinds: Vec<_> = actions.iter().map(|action| action.kind).collect();
+            assert_eq!(kinds, expected, "{last:?} to {wanted}");
         }
     }
 }

@@ -7,10 +7,10 @@ use banquet_sdk::State;
 use futures::FutureExt;
 
 use super::hooks;
-use crate::compat;
-use crate::event::{Cause, EventKind, Failure};
+use crate::event::{Cause, EventKind};
 use crate::matrix::Kind;
 use crate::matrix::actions::Form;
+use crate::outcome::Failure;
 use crate::run::api::handles::Machine;
 use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
@@ -33,12 +33,12 @@ pub(crate) async fn action(
     work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let what = work.action.form().word;
+    let what = work.action.form.word;
     let busy = scope.limit(what, async { Ok(member.busy.lock().await) });
     let _busy = busy.await?;
-    if work.action.form().runs_tests && !is_set_up(member) {
+    if work.action.form.runs_tests && !is_set_up(member) {
         let setup = Arc::new(Work {
-            action: compat::SETUP,
+            action: job.task.table.setup.clone(),
             ..Work::clone(work)
         });
         with_events(job, member, &setup, scope).await?;
@@ -64,7 +64,7 @@ async fn with_events(
     work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let (place, action) = (job.place(&work.instance, scope), work.action.kind());
+    let (place, action) = (job.place(&work.instance, scope), work.action.kind);
     let attempt = Attempt::on(member);
     job.send(EventKind::Attempted {
         place: place.clone(),
@@ -86,7 +86,7 @@ async fn with_events(
             .as_ref()
             .is_err_and(|it| it.cause == Cause::Interrupted);
         // The cleanup outlasts the first signal, which has also ended its command.
-        if is_interrupted && work.action.form().removes_member && !scope.cancel.is_cancelled() {
+        if is_interrupted && work.action.form.removes_member && !scope.cancel.is_cancelled() {
             return hooked(job, member, work, &attempt, scope).await;
         }
         ended
@@ -108,7 +108,7 @@ async fn hooked(
     let mut state = member.state();
     let (mut access, began) = (None, job.clock.now());
     let mut ended = scope
-        .limit(work.action.form().word, async {
+        .limit(work.action.form.word, async {
             hooks::run(job, member, work, "pre", scope).boxed().await?;
             if let Some(opening) =
                 local_tool(job, work).map(|it| Access::open(job, it, scope).boxed())
@@ -116,7 +116,7 @@ async fn hooked(
                 access = Some(Box::new(opening.await?));
             }
             let scope = access.as_ref().map_or(scope, |it| &it.scope);
-            let is_destroy = work.action.form().removes_member;
+            let is_destroy = work.action.form.removes_member;
             member
                 .is_being_destroyed
                 .store(is_destroy, Ordering::Relaxed);
@@ -126,9 +126,9 @@ async fn hooked(
                 work: work.clone(),
                 scope,
             };
-            let behavior = work.action.behavior();
+            let behavior = work.action.executor();
             let performing = behavior.perform(&machine, &mut state);
-            match work.action.form().user_code() {
+            match work.action.form.user_code() {
                 Some(_) => until_hypervisor_fails(job, member, performing).await,
                 None => performing.await,
             }
@@ -151,10 +151,10 @@ async fn hooked(
         if scope.step.is_empty() {
             failure = explain_pipefail(job, &work.action, Some(&work.instance), None, failure);
         }
-        let failure = blame_stall(job, scope, Some(work.action.form()), began, failure);
+        let failure = blame_stall(job, scope, Some(work.action.form), began, failure);
         blame_timeout(failure, &work.action, Some(member))
     });
-    if !work.action.form().removes_member {
+    if !work.action.form.removes_member {
         ended = blame_infrastructure(job, Some(member), ended).await;
     }
     if scope.step.is_empty()
@@ -165,10 +165,10 @@ async fn hooked(
             .await);
     }
     let ended = match ended {
-        Ok(()) if work.action.form().removes_member => member.forget(),
+        Ok(()) if work.action.form.removes_member => member.forget(),
         ended => note(
             &mut state,
-            work.action.form().word,
+            work.action.form.word,
             attempt,
             &job.run.id,
             ended,
@@ -178,7 +178,7 @@ async fn hooked(
     member.is_being_destroyed.store(false, Ordering::Relaxed);
     // In a phase all learn together, at its end.
     let alone = !scope.step.is_empty() || job.task.subject.members().len() == 1;
-    if alone && work.action.form().changes_members() {
+    if alone && work.action.form.changes_members() {
         job.look_around();
     }
     let ended = match ended {

@@ -3,9 +3,10 @@
 use banquet_sdk::{Batch, Context, Converged, Error, Output, TestCase};
 
 use super::machines::ClusterMachines;
-use crate::compat::has_run;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::Kind;
+use crate::outcome::Failure;
+use crate::outcome::plugins::has_run;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::seat::{Reply, Request};

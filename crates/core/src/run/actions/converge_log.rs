@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Mutex;
 
-use crate::matrix::{Cluster, Step, StepNode};
+use crate::plan::tree::{Cluster, Step, StepNode};
 use crate::run::mutex::locked;
 use crate::state::Ended;
 
@@ -48,9 +48,8 @@ impl History {
             StepNode::Step(step) if step.is_on(suite) => self.add(step),
             StepNode::Step(_) => {}
             StepNode::Block(block) => {
-                let behavior = block.shape.behavior();
-                let background = behavior.background().unwrap_or_default();
-                for child in background.iter().chain(behavior.main_steps()) {
+                let background = block.shape.background().unwrap_or_default();
+                for child in background.iter().chain(block.shape.main_steps()) {
                     self.add_planned(child, suite);
                 }
             }

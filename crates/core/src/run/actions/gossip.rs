@@ -8,9 +8,9 @@ use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
-use crate::compat;
-use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{ActionKind, Instance, Kind};
+use crate::event::Cause;
+use crate::matrix::{ActionKind, Instance, Kind, phases};
+use crate::outcome::{Failure, Outcome};
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -46,7 +46,7 @@ pub(crate) async fn gossip(
             }
             state.checkpoint().map_err(error)
         };
-        as_phase(job, compat::GOSSIP, instance, scope, phase).await?;
+        as_phase(job, phases::GOSSIP, instance, scope, phase).await?;
     }
     // Drivers have recorded aliases and addresses.
     job.look_around();
@@ -134,7 +134,7 @@ async fn inform(
             .await
             .map_err(error)
     };
-    as_phase(job, compat::LATE_GOSSIP, instance, scope, phase).await
+    as_phase(job, phases::LATE_GOSSIP, instance, scope, phase).await
 }
 
 /// Writes the peers again on a member that was off: a container begins with a new hosts file.

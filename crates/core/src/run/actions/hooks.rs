@@ -10,10 +10,11 @@ use banquet_sdk_tools::{first_line, login, os, process};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Filter, Instance, Kind};
-use crate::plan::mentions_port;
-use crate::plan::name_peers_file;
+use crate::event::Cause;
+use crate::matrix::{Filter, Instance, Kind};
+use crate::outcome::Failure;
+use crate::plan::tree::Action;
+use crate::plan::{mentions_port, name_peers_file};
 use crate::run::engine::context::context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -53,7 +54,7 @@ pub(crate) async fn run(
     if work.instance.lifecycle.values.is_empty() {
         return Ok(());
     }
-    let key = format!("{timing}_{}", work.action.form().word);
+    let key = format!("{timing}_{}", work.action.form.word);
     for hook in hooks(&work.instance, &key)? {
         if !hook.filter.lets(&work.instance.platform) {
             continue;
@@ -160,7 +161,7 @@ fn text(value: &Value) -> String {
 }
 
 fn is_creating_cluster(job: &Job<'_>, work: &Work, scope: &Scope) -> bool {
-    work.action.form().adds_member && scope.step.is_empty() && job.task.cluster.is_some()
+    work.action.form.adds_member && scope.step.is_empty() && job.task.cluster.is_some()
 }
 
 /// Replaces the expressions of a text that names a port. Other texts keep their braces.
@@ -282,7 +283,7 @@ impl HookCall<'_> {
 
 /// A hook's failure counts as its action's.
 fn cause(action: &Action) -> Cause {
-    match action.form().user_code() {
+    match action.form.user_code() {
         Some(Kind::Provisioner) => Cause::Converge,
         Some(_) => Cause::Verify,
         None => Cause::Infrastructure,

@@ -8,8 +8,9 @@ use banquet_sdk_tools::{lookup, private};
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};
-use crate::compat;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::matrix::phases;
+use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -20,6 +21,7 @@ use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_for_snapshot;
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
+use crate::state;
 use crate::state::{Ended, Site, made_with};
 
 /// Key of the state during a restore: the address that the member had in the snapshot.
@@ -119,7 +121,7 @@ async fn while_paused(
     }
     let paused = job.ledger.note(
         "snapshot",
-        compat::PAUSED,
+        state::PAUSED,
         names(std::slice::from_ref(&running)),
     )?;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
@@ -361,7 +363,7 @@ async fn make_room(
         member.connection.forget().await;
         return Ok(());
     }
-    let work = Work::of(compat::DESTROY, &made, job.task);
+    let work = Work::of(job.task.table.destroy.clone(), &made, job.task);
     scope
         .limit(
             "the restore",
@@ -397,9 +399,9 @@ async fn disk(
         return scope.limit("the checkpoint", phase).await;
     }
     let kind = if action == DiskAction::Save {
-        compat::SNAPSHOT
+        phases::SNAPSHOT
     } else {
-        compat::RESTORE
+        phases::RESTORE
     };
     as_phase(job, kind, &member.instance, scope, phase).await
 }

@@ -8,7 +8,7 @@ use super::faults::FaultService;
 use super::handles::{Machine, StepContext};
 use super::report::ReportService;
 use super::workstation::WorkstationService;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::engine::expression::Expressions;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -37,6 +37,14 @@ impl<'a> StepContext<'a> {
             member,
             work,
             scope,
+        })
+    }
+
+    /// Whether the step is a command in the `start` of its suite.
+    pub fn is_start_command(self) -> bool {
+        self.member().is_some_and(|member| {
+            let commands = self.job.task.services.start(&member.instance);
+            commands.iter().any(|step| std::ptr::eq(step, self.step))
         })
     }
 

@@ -8,13 +8,14 @@ use std::time::Duration;
 use banquet_sdk::main_process::{Launch, Phase, Process};
 
 use super::handles::{FaultTarget, Machine};
-use crate::compat;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::outcome::Failure;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::restarts::Restartable;
 use crate::run::mutex::locked;
 use crate::run::services::faults::require_shell;
 use crate::run::services::health::is_service;
-use crate::state::Broken;
+use crate::state;
 
 /// How long the engine may take to notice that the main process has ended.
 const NOTICE: Duration = Duration::from_secs(10);
@@ -91,7 +92,7 @@ impl CrashService<'_> {
         let Some(entry) = self.ledger_entry() else {
             return Ok(());
         };
-        job.ledger.replace_damage(entry.id, compat::OFF)?;
+        job.ledger.replace_damage(entry.id, state::OFF)?;
         locked(&job.services.crashes).insert(entry.id);
         member.connection.forget_unless_opening();
         if is_service(job, member) {
@@ -123,7 +124,7 @@ impl CrashService<'_> {
             return main.turn_policy_off().await;
         }
         let _busy = job.exclude_actions(member).await;
-        job.ledger.replace_damage(entry.id, entry.what)?;
+        job.ledger.replace_damage(entry.id, entry.stored.what)?;
         main.track(&crashed.id);
         main.catch_up().await.map(drop)
     }
@@ -162,8 +163,8 @@ impl CrashService<'_> {
             .is_err_and(|it| it.cause == Cause::Config)
     }
 
-    fn ledger_entry(&self) -> Option<Broken> {
+    fn ledger_entry(&self) -> Option<LedgerEntry> {
         let mut all = self.main.job.ledger.broken().into_iter();
-        all.find(|it| it.decode().tag == self.target.tag)
+        all.find(|it| it.tag == self.target.tag)
     }
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::event::Failure;
 use crate::event::Sample;
+use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::stalled::find_expired_limit;
@@ -11,10 +11,9 @@ use crate::run::observers::clock::{Clock, micros};
 use crate::run::observers::observe::observe;
 use crate::run::observers::stalls::Stalls;
 use crate::timeline::{Observed, Period};
-use crate::verdict::rules::stalls;
 use crate::verdict::rules::statistics::Begun;
 use crate::verdict::rules::trouble::Circumstances;
-use crate::verdict::rules::{Fact, FaultClass, Timing, Viewpoint};
+use crate::verdict::rules::{Fact, FaultClass, Timing, Viewpoint, stalls};
 
 /// Its times are those of its [`Clock`].
 #[derive(Clone, Copy)]

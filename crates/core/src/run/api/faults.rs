@@ -5,14 +5,13 @@ use std::time::Duration;
 
 use super::handles::StepContext;
 use super::traits::Fault;
-use crate::event::Failure;
-use crate::run::engine::scope::Scope;
-use crate::run::engine::scope::sleep;
+use crate::outcome::Failure;
+use crate::run::engine::scope::{Scope, sleep};
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::{set_fault, undo};
 use crate::run::members::member::Member;
 use crate::run::observers::clock::micros;
-use crate::state::Broken;
 use crate::timeline::Period;
 
 #[derive(Clone, Copy)]
@@ -58,12 +57,12 @@ impl FaultService<'_> {
     }
 
     /// Whether a signal has caused the fault, although it may be stored as one of power.
-    pub fn is_crash(self, fault: &Broken) -> bool {
+    pub fn is_crash(self, fault: &LedgerEntry) -> bool {
         self.0.job.services.is_crash(fault.id)
     }
 
     /// Undoes the selected faults. A running test can undo only those that it has requested.
-    pub async fn undo(self, is_selected: impl Fn(&Broken) -> bool) -> Result<(), Failure> {
+    pub async fn undo(self, is_selected: impl Fn(&LedgerEntry) -> bool) -> Result<(), Failure> {
         let StepContext { job, step, scope } = self.0;
         let requested = RequestedFaults::current().map(|faults| faults.ids());
         let selected = job.ledger.broken().into_iter().filter(is_selected);

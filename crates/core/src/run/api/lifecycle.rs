@@ -6,7 +6,7 @@ use banquet_sdk::{Changes, Connection, Context, Converged, Error, State, TestCas
 use futures::FutureExt;
 
 use super::handles::Machine;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::plan::no_machine;
 use crate::run::actions::action::action;
 use crate::run::actions::baselines::Baselines;
@@ -39,7 +39,7 @@ impl<'a> Lifecycle<'a> {
             ref work,
             scope,
         } = *self.0;
-        if !work.action.form().accepts_requests || local_tool(job, work).is_none() {
+        if !work.action.form.accepts_requests || local_tool(job, work).is_none() {
             return action(job, member, work, scope).await;
         }
         let name = &member.instance.name;
@@ -162,7 +162,7 @@ impl<'a> Lifecycle<'a> {
         // See `Job::may_test_without_member`.
         let is_switched_off =
             job.run.control.mutated_run.is_some() && job.dialer().is_down(self.0.member);
-        if is_switched_off || (work.action.form().runs_tests && work.instance.has_no_machine()) {
+        if is_switched_off || (work.action.form.runs_tests && work.instance.has_no_machine()) {
             return Ok(Arc::new(NoMachine(no_machine)));
         }
         let connection = self.0.connect_with(state).await?;

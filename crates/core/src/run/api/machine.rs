@@ -7,18 +7,18 @@ use banquet_sdk::{Connection, Context, Driver, Exec, State};
 use super::evidence::EvidenceService;
 use super::handles::Machine;
 use super::report::ReportService;
-use crate::event::Failure;
 use crate::matrix::{Instance, Kind};
-use crate::plan::Task;
+use crate::outcome::Failure;
+use crate::plan::tree::Task;
 use crate::registry::Registry;
 use crate::run::actions::collect::collect_path;
 use crate::run::engine::context::{context, on_member, quiet_context};
 use crate::run::engine::expression::Expressions;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::kitchen::Options;
 use crate::run::members::connect::connect;
 use crate::run::observers::log_marking::mark_before_restart;
-use crate::state::Broken;
 
 impl<'a> Machine<'a> {
     /// The same member with other limits.
@@ -69,7 +69,7 @@ impl<'a> Machine<'a> {
     }
 
     /// The fault that has switched it off or paused it.
-    pub fn silenced_by(&self) -> Option<Broken> {
+    pub fn silenced_by(&self) -> Option<LedgerEntry> {
         self.job.ledger.silenced(&self.instance().name)
     }
 

@@ -26,6 +26,7 @@ pub(crate) use super::engine::block::{concurrent, first_failure};
 pub(crate) use super::engine::context::TESTS_NAME;
 pub(crate) use super::engine::node::RunNode;
 pub(crate) use super::engine::scope::{Enough, Scope, sleep};
+pub(crate) use super::fault::entry::LedgerEntry;
 pub(crate) use super::fault::link_effect::{LinkEffect, PeerSet};
 pub(crate) use super::members::dialer;
 pub(crate) use super::members::member::Member;

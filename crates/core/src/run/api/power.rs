@@ -3,7 +3,7 @@
 use banquet_sdk::{Power, Status};
 
 use super::handles::{FaultTarget, Machine};
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::fault::switch::{self, Switch};
 use crate::run::fault::{power, recreation, restarts, shutdown};
 
@@ -66,10 +66,7 @@ impl FaultTarget<'_> {
             job, member, scope, ..
         } = self.machine;
         let silences = job.ledger.silences(&member.instance.name);
-        let moves = new_address
-            || silences
-                .iter()
-                .any(|it| it.decode().fault.changes_address());
+        let moves = new_address || silences.iter().any(|it| it.fault.changes_address());
         if recreation::needs_machine(member) {
             power::on(job, member, Switch::Recreate, scope).await?;
             recreation::mark_replaced(member)?;

@@ -3,8 +3,9 @@
 use futures::FutureExt;
 
 use super::handles::StepContext;
-use crate::event::{Failure, Place};
-use crate::matrix::{Cluster, Step};
+use crate::event::Place;
+use crate::outcome::Failure;
+use crate::plan::tree::{Cluster, Step};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::step::perform;
 use crate::run::observers::expected_failure::Captured;

@@ -1,12 +1,13 @@
 //! The means by which a fault acts on its member: commands, power and links.
 
 use std::any::Any;
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Power, Status};
 
 use super::handles::{FaultTarget, Machine};
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::fault::{command, links, power};
 use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::service;
@@ -84,12 +85,13 @@ impl FaultTarget<'_> {
 
     /// The member's faults of one type that are in force. Keep the guard until they are applied, so
     /// that the last of several concurrent changes sees them all.
-    pub async fn lock_faults<T: Any>(&self) -> (impl Send, Vec<T>) {
+    pub async fn lock_faults<T: Any + Send + Sync>(&self) -> (impl Send, Vec<Arc<T>>) {
         let Machine { job, member, .. } = self.machine;
         let guard = member.links.lock().await;
         let in_force = job.ledger.in_force().into_iter();
         let own = in_force.filter(|it| it.concerns(&member.instance.name));
-        let faults = own.filter_map(|it| (it.decode().fault as Box<dyn Any>).downcast().ok());
-        (guard, faults.map(|it| *it).collect())
+        let faults =
+            own.filter_map(|entry| (entry.fault as Arc<dyn Any + Send + Sync>).downcast().ok());
+        (guard, faults.collect())
     }
 }

@@ -1,14 +1,18 @@
 //! The traits by which the engine runs steps, faults and blocks.
 
 use std::any::Any;
+use std::sync::Arc;
 
 use banquet_macros::async_trait;
 use banquet_sdk::State;
 use serde_json::Value;
 
 use super::handles::{FaultTarget, Machine, StepContext};
-use crate::event::{Cause, Failure};
-use crate::matrix;
+use crate::event::Cause;
+use crate::matrix::actions::Form;
+use crate::matrix::{self, ActionKind};
+use crate::outcome::Failure;
+use crate::plan::tree::{Action, Shape, StepNode};
 use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
@@ -24,7 +28,7 @@ pub(crate) trait Execute: Describe {
 
     /// For an action of Test Kitchen: the work between its hooks. Commands call it without a step.
     async fn perform(&self, machine: &Machine<'_>, _state: &mut State) -> Result<(), Failure> {
-        let word = machine.work.action.form().word;
+        let word = machine.work.action.form.word;
         Err(Failure::new(
             Cause::Internal,
             format!("{word} is not an action of an instance"),
@@ -120,6 +124,53 @@ impl<T: Fault> From<T> for Box<dyn Fault> {
 
 #[async_trait]
 pub(crate) trait ExecuteBlock: DescribeBlock {
-    /// `scopes` has one entry for each child, and `scope` is that of the block.
-    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure>;
+    async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure>;
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct BlockContext<'a> {
+    pub run: &'a dyn RunNode,
+    pub steps: &'a [StepNode],
+    /// One for each of `steps`.
+    pub scopes: &'a [Scope],
+    /// That of the block itself.
+    pub scope: &'a Scope,
+}
+
+impl Action {
+    pub fn new(form: &'static Form, kind: ActionKind, executor: Arc<dyn Execute>) -> Self {
+        Self {
+            form,
+            kind,
+            behavior: executor.clone(),
+            executor: Arc::new(executor),
+        }
+    }
+
+    pub fn executor(&self) -> &dyn Execute {
+        let executor = self.executor.downcast_ref::<Arc<dyn Execute>>();
+        &**executor.expect("`Action::new` has stored this type")
+    }
+}
+
+impl Shape {
+    pub fn new(
+        form: &'static Form,
+        kind: ActionKind,
+        executor: Arc<dyn ExecuteBlock>,
+        children: Vec<StepNode>,
+    ) -> Self {
+        Self {
+            form,
+            kind,
+            behavior: executor.clone(),
+            executor: Box::new(executor),
+            children,
+        }
+    }
+
+    pub fn executor(&self) -> &dyn ExecuteBlock {
+        let executor = self.executor.downcast_ref::<Arc<dyn ExecuteBlock>>();
+        &**executor.expect("`Shape::new` has stored this type")
+    }
 }

@@ -17,12 +17,12 @@ use super::mutated::run_mutated;
 use super::node::RunNode;
 use super::scope::{Enough, Scope, sleep};
 use super::stalled::blame_stall;
-use super::step::perform;
-use super::step::prepare_watchers;
-use crate::compat::FailureKind;
-use crate::event::{Cause, EventKind, Failure, Outcome, Place};
-use crate::matrix::{FailureReason, Repeat, StepNode, StepOptions, TimeLimit};
-use crate::plan::title;
+use super::step::{perform, prepare_watchers};
+use crate::event::{Cause, EventKind, Place};
+use crate::matrix::{FailureReason, Repeat, StepOptions, TimeLimit};
+use crate::outcome::{Failure, FailureKind, Outcome};
+use crate::plan::title::title;
+use crate::plan::tree::StepNode;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
 use crate::run::monitor::{cause, checkpoints};
@@ -142,7 +142,7 @@ impl<'a> Tries<'a> {
             place: self.place,
             title: self.title,
             attempts: self.attempts.into_inner(),
-            outcome: outcome.clone(),
+            outcome: outcome.clone().into(),
             duration: started.elapsed(),
         };
         self.job.send(finished).await;
@@ -177,7 +177,7 @@ impl<'a> Tries<'a> {
                         place: self.place.clone(),
                         title: title.into(),
                         attempt,
-                        failure: failure.clone(),
+                        failure: failure.clone().into(),
                     };
                     last = Some(failure);
                     self.job.recorder.discard_attempt(&scope.step, began);
@@ -262,7 +262,7 @@ impl<'a> Tries<'a> {
                             place: self.place.clone(),
                             title,
                             round,
-                            failure: failure.clone(),
+                            failure: failure.clone().into(),
                         })
                         .await;
                     failed.push((round, failure));
@@ -362,7 +362,7 @@ impl<'a> Tries<'a> {
             observe_check(self.job, step, scope, began, result);
         }
         // A verify counts its tests by itself.
-        let has_run = |it: &Failure| it.verdict || it.kind() == FailureKind::Stalled;
+        let has_run = |it: &Failure| it.verdict || it.kind == FailureKind::Stalled;
         let has_verdict = result.as_ref().map_or_else(has_run, |()| true);
         if step.checks() && !step.form().runs_tests && has_verdict {
             self.job.tested();
@@ -431,7 +431,7 @@ impl<'a> Tries<'a> {
     async fn beside(&self, mut enough: Enough, scope: &Scope) -> Result<(), Failure> {
         let ends_by_itself = match self.node {
             StepNode::Step(step) => step.form().watches,
-            StepNode::Block(block) => block.shape.form().starts_all_at_once(),
+            StepNode::Block(block) => block.shape.form.starts_all_at_once(),
         };
         if ends_by_itself {
             return self.once(scope).await;

@@ -5,8 +5,9 @@ use futures::stream::FuturesOrdered;
 
 use super::node::RunNode;
 use super::scope::Scope;
-use crate::event::{Failure, Outcome};
-use crate::matrix::Block;
+use crate::outcome::{Failure, Outcome};
+use crate::plan::tree::Block;
+use crate::run::api::traits::BlockContext;
 
 /// The steps of a block, each under the number that it has in the block as it is written.
 pub(crate) async fn run_block(
@@ -14,11 +15,17 @@ pub(crate) async fn run_block(
     block: &Block,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let children = block.shape.children().enumerate();
+    let children = block.shape.children.iter().enumerate();
     let scopes: Vec<Scope> = children
         .map(|(index, _)| scope.at(block.number(index)))
         .collect();
-    block.shape.behavior().run(run, &scopes, scope).await
+    let cx = BlockContext {
+        run,
+        steps: &block.shape.children,
+        scopes: &scopes,
+        scope,
+    };
+    block.shape.executor().run(cx).await
 }
 
 /// No step waits for another one. But it begins only when its events have room: thousands of steps
@@ -62,8 +69,9 @@ mod tests {
 
     use super::*;
     use crate::event::Cause;
-    use crate::matrix::{Matrix, NoPlugins, StepNode};
-    use crate::plan::title;
+    use crate::matrix::{Matrix, NoPlugins};
+    use crate::plan::title::title;
+    use crate::plan::tree::StepNode;
 
     /// Runs steps that do nothing but end: one of them with a failure, one only when it is cancelled,
     /// and those beside others when these have ended.
@@ -148,7 +156,8 @@ mod tests {
         );
         let config = crate::matrix::tests::load(&text).unwrap();
         let matrix = Matrix::build(&config, &NoPlugins).unwrap();
-        let StepNode::Block(block) = &matrix.clusters[0].steps[0] else {
+        let StepNode::Block(block) = &crate::compat::tree::read_node(&matrix.clusters[0].steps[0])
+        else {
             panic!("{text} has no block");
         };
         let ended = run_block(&fake, block, &Scope::new(&CancellationToken::new())).await;

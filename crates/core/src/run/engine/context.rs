@@ -12,8 +12,9 @@ use super::expression::has_expressions;
 use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::{Instance, Kind};
+use crate::outcome::Failure;
 use crate::plan::{self, name_peers_file};
 use crate::run::events::sink::Printed;
 use crate::run::members::member::Member;
@@ -129,7 +130,7 @@ pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
 
 /// Masks the secrets that a module gets. Each action reads the files again, because hooks write them.
 fn learn_module_secrets(job: &Job<'_>, work: &Work, driver: &Context) {
-    let is_action = work.action.form().doing.is_some();
+    let is_action = work.action.form.doing.is_some();
     if let Some(modules) = job.modules(&work.instance).filter(|_| is_action) {
         let mut found = Gather::default();
         modules

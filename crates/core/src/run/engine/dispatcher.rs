@@ -17,13 +17,16 @@ use tokio::time::Instant;
 use super::executor::Executor;
 use super::job::Job;
 use crate::config::Config;
-use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
-use crate::plan::{Plan, Task};
+use crate::event::{self, Cause, Event, EventKind, RunVerdict};
+use crate::outcome::{Failure, Outcome};
+use crate::plan::Command;
+use crate::plan::tree::Task;
 use crate::run::control::Control;
 use crate::run::events::described;
 use crate::run::events::secrets::secrets;
 use crate::run::events::sink::Sink;
 use crate::run::events::summary::{StepSummary, SubjectSummary, Summary};
+use crate::run::fault::entry::ReadFault;
 use crate::run::fault::ledger::left;
 use crate::run::kitchen::{Kitchen, Options, Run, Stop};
 use crate::run::members::member::Member;
@@ -48,12 +51,14 @@ pub struct RunHandle {
 /// Events that may wait for their reader; then the run waits.
 const WAITING: usize = 1024;
 
-/// A run of `plan`, not begun yet.
-pub fn start(plan: Plan, kitchen: Kitchen, options: Options) -> RunHandle {
-    start_with_config(plan, kitchen, None, options, Control::default())
+/// The typed form of a plan.
+pub(crate) struct Plan {
+    pub command: Command,
+    pub tasks: Vec<Task>,
+    pub read_fault: ReadFault,
 }
 
-/// Like [`start`]. With `config`, the tests of the run can request steps.
+/// A run of `plan` that has not begun yet. With `config`, the tests of the run can request steps.
 pub(crate) fn start_with_config(
     plan: Plan,
     kitchen: Kitchen,
@@ -101,7 +106,7 @@ async fn run(
     let new_id = || RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens");
     let (id, secrets) = (
         control.id.clone().unwrap_or_else(new_id),
-        secrets(plan, kitchen),
+        secrets(&plan.tasks, kitchen),
     );
     let dispatcher = Dispatcher {
         run: Run {
@@ -113,6 +118,7 @@ async fn run(
             id,
             started: Instant::now(),
             command: plan.command,
+            read_fault: plan.read_fault,
             kitchen,
             config,
             options,
@@ -235,7 +241,7 @@ impl Dispatcher<'_> {
                     }
                     None => self.task(task).await,
                 };
-                if matches!(summary.outcome, Outcome::Failed(_)) {
+                if matches!(summary.outcome, event::Outcome::Failed(_)) {
                     failed.store(true, Ordering::Relaxed);
                 }
                 (index, summary)
@@ -359,14 +365,14 @@ impl Dispatcher<'_> {
             .sink
             .send(EventKind::SubjectFinished {
                 subject: name.clone(),
-                outcome: outcome.clone(),
+                outcome: outcome.clone().into(),
                 duration,
             })
             .await;
         let members = task.subject.members().iter();
         SubjectSummary {
             name,
-            outcome,
+            outcome: outcome.into(),
             duration,
             steps,
             logs: members

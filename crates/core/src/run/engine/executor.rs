@@ -16,10 +16,13 @@ use super::port_access::check_port_access;
 use super::scope::Scope;
 use super::stalled::record_stalls;
 use super::work::Work;
-use crate::compat;
-use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{Action, Instance, StepNode};
-use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
+use crate::event::{self, Cause};
+use crate::matrix::Instance;
+use crate::outcome::{Failure, Outcome};
+use crate::plan::inputs::inputs;
+use crate::plan::title::title;
+use crate::plan::tree::{Action, Item, StepNode};
+use crate::plan::{Command, DestroyPolicy, Subject};
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::{collect, modules, snapshot};
@@ -182,7 +185,11 @@ impl<'a> Executor<'a> {
         let keeps_machines = cleanup == DestroyPolicy::Never
             || (cleanup == DestroyPolicy::Passing && ended.is_err());
         let passed = self.steps.iter().filter(|it| {
-            keeps_machines && !matches!(it.outcome, Outcome::Failed(_) | Outcome::Partly(_))
+            keeps_machines
+                && !matches!(
+                    it.outcome,
+                    event::Outcome::Failed(_) | event::Outcome::Partly(_)
+                )
         });
         let passed: Vec<_> = passed.map(|it| it.number).collect();
         let stored = freshness::store_resume_inputs(job, &passed)
@@ -235,7 +242,7 @@ impl<'a> Executor<'a> {
             ended = ended.and(
                 all(
                     job,
-                    &compat::DESTROY,
+                    &job.task.table.destroy,
                     job.task.subject.members(),
                     &Scope::new(&run.stop.now),
                 )
@@ -318,7 +325,7 @@ impl<'a> Executor<'a> {
                 let duration = replay(&self.job, node, done, &scope.at(*number)).await;
                 self.ended(*number, node, Outcome::Reused(done.at), duration)?;
             } else if let Some(node) = &stage.node {
-                replay(&self.job, node, done, scope).await;
+                replay(&self.job, &(task.table.read_node)(node), done, scope).await;
             }
         }
         Ok(())
@@ -393,7 +400,7 @@ impl<'a> Executor<'a> {
         self.steps.push(StepSummary {
             number,
             title: title(node),
-            outcome: outcome.clone(),
+            outcome: outcome.clone().into(),
             duration,
         });
         self.note(number, node, &outcome)?;
@@ -431,14 +438,14 @@ async fn all(
     members: &[Arc<Instance>],
     scope: &Scope,
 ) -> Result<(), Failure> {
-    if what.form().changes_members() {
+    if what.form.changes_members() {
         let noted = job.ledger.set_all_heard(false);
         // What is removed needs no note; a full disk must not keep it.
-        if what.form().adds_member {
+        if what.form.adds_member {
             noted?;
         }
     }
-    let gathered = if what.form().changes_members() {
+    let gathered = if what.form.changes_members() {
         modules::issue_tickets(job, members)
     } else {
         0
@@ -451,7 +458,7 @@ async fn all(
                 Ok(member) => {
                     // A machine goes as it came.
                     let made = member.as_made(&job.run.kitchen.registry);
-                    let made = made.filter(|_| what.form().removes_member);
+                    let made = made.filter(|_| what.form.removes_member);
                     let instance = made.as_ref().unwrap_or(instance);
                     let work = Arc::new(Work::of(what.clone(), instance, job.task));
                     let machine = Machine {
@@ -485,7 +492,7 @@ async fn all(
     job.look_around();
     match failures.into_iter().next() {
         Some((_, failure)) => Err(failure),
-        None if what.form().removes_member => {
+        None if what.form.removes_member => {
             dissolve(job, scope).await?;
             none_outlives(job, members)
         }

@@ -2,6 +2,7 @@
 //! whose plugin works on all of them at once into batches.
 
 use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk_tools::cleanup;
@@ -16,9 +17,11 @@ use super::job::Job;
 use super::node::RunNode;
 use super::scope::Scope;
 use super::seat::{Message, ReplySender, Request, Seat};
-use crate::event::{EventKind, Failure, Outcome};
-use crate::matrix::{Block, Step, StepGroup, StepNode};
-use crate::plan::title;
+use crate::event::{self, EventKind};
+use crate::matrix::StepGroup;
+use crate::outcome::{Failure, Outcome};
+use crate::plan::title::title;
+use crate::plan::tree::{Block, Step, StepNode};
 use crate::run::actions::batch::run_batch;
 use crate::run::fault::choose_groups;
 
@@ -32,7 +35,7 @@ pub(crate) async fn run_group(
     let chosen = choose_suites(job, block, group, scope).await?;
     let (sender, receiver) = mpsc::unbounded_channel();
     let mut children = Vec::new();
-    for (index, node) in block.shape.children().enumerate() {
+    for (index, node) in block.shape.children.iter().enumerate() {
         let mut inner = scope.at(block.number(index));
         let suite = step_of(node).and_then(|step| step.suite.as_ref());
         if chosen
@@ -79,15 +82,14 @@ async fn choose_suites(
     group: &StepGroup,
     scope: &Scope,
 ) -> Result<Option<HashSet<String>>, Failure> {
-    let first = block.shape.children().find_map(step_of);
+    let first = block.shape.children.iter().find_map(step_of);
     let Some(first) = first.filter(|_| !group.choices.is_empty()) else {
         return Ok(None);
     };
-    let whole = Step {
-        text: group.text.clone(),
-        choices: vec![group.choices.clone()],
-        ..first.clone()
-    };
+    let mut whole = first.clone();
+    let written = Arc::make_mut(&mut whole.released);
+    written.text.clone_from(&group.text);
+    written.choices = vec![group.choices.clone()];
     let members = choose_groups(job, &whole, scope).await?.concat();
     Ok(Some(
         members.iter().map(|it| it.instance.suite.clone()).collect(),
@@ -101,7 +103,7 @@ async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
         place,
         title: title(node),
         attempts: 1,
-        outcome: Outcome::Skipped("the member was not chosen".into()),
+        outcome: event::Outcome::Skipped("the member was not chosen".into()),
         duration: Duration::ZERO,
     })
     .await;

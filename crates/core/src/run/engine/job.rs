@@ -11,10 +11,12 @@ use tokio::time::Instant;
 use super::expression::{Expressions, Own};
 use super::outputs::Outputs;
 use super::scope::Scope;
-use crate::event::{Cause, EventKind, Failure, Outcome, Place};
+use crate::event::{Cause, EventKind, Place};
 use crate::expression::Vocabulary;
-use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
-use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
+use crate::matrix::{ActionKind, Instance, Kind};
+use crate::outcome::{Failure, Outcome};
+use crate::plan::tree::{Item, Step, StepNode, Task};
+use crate::plan::{self, NamedPorts, made_otherwise};
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
 use crate::run::actions::baselines::Baselines;
@@ -118,7 +120,7 @@ impl<'a> Job<'a> {
         let project = &run.kitchen.project;
         let destroys = matches!(
             task.items.first(),
-            Some(Item::All { action, .. }) if action.form().removes_member
+            Some(Item::All { action, .. }) if action.form.removes_member
         );
         check_formats(project, task)?;
         let (all, strays) = everybody(task);
@@ -171,7 +173,14 @@ impl<'a> Job<'a> {
             is_first: lock.is_new,
             members,
             made_otherwise: otherwise,
-            ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
+            ledger: Ledger::open(
+                &project.kitchen(),
+                cluster,
+                &run.id,
+                destroys,
+                clock,
+                run.read_fault,
+            )?,
             addresses: AddressBook::default(),
             clock,
             stalls: Stalls::start(clock),
@@ -269,7 +278,7 @@ impl<'a> Job<'a> {
         self.send(EventKind::ActionFinished {
             place,
             action,
-            outcome,
+            outcome: outcome.into(),
             duration,
         })
         .await;
@@ -306,7 +315,8 @@ impl<'a> Job<'a> {
             let peer = living.or_else(|| Some(self.members.member(instance).ok()?.peer()));
             Own::of(instance, peer.unwrap_or_default())
         });
-        let (cluster, peers) = (self.task.cluster.clone(), known.peers.clone());
+        let cluster = self.task.released.cluster.clone();
+        let peers = known.peers.clone();
         let vocabulary = Vocabulary::at_place(cluster.as_deref(), instance, rolling);
         let members = self.members.living().take_while(|_| vocabulary.has_outputs);
         let outputs = members.filter_map(|member| {

@@ -5,9 +5,11 @@ use tokio::time::Instant;
 
 use super::job::Job;
 use super::scope::Scope;
-use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{Step, StepNode};
+use crate::event::Cause;
+use crate::matrix::actions::Effect;
+use crate::outcome::{Failure, Outcome};
 use crate::plan::Mutation;
+use crate::plan::tree::{Step, StepNode};
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::mutation::MutatedRun;
 use crate::run::services::health::is_service;
@@ -74,7 +76,7 @@ fn limit_step(run: &MutatedRun, step: &Step, scope: &Scope) -> Scope {
 fn is_skipped(run: &MutatedRun, step: &Step, scope: &Scope) -> bool {
     let names_victim = matches!(&run.mutation, Mutation::SwitchOff { suite, .. } if step.suites().any(|it| it == suite));
     (step.form().polls && !run.coverage.is_open(&scope.step))
-        || (names_victim && (step.is_fault() || step.form().changes_members()))
+        || (names_victim && (step.form().effect == Effect::Breaks || step.form().changes_members()))
 }
 
 fn is_member_off(job: &Job<'_>, step: &Step) -> bool {
@@ -109,7 +111,7 @@ fn defer_failure(run: &MutatedRun, node: &StepNode, scope: &Scope, outcome: Outc
         other => return other,
     };
     if matches!(failure.cause, Cause::Verify | Cause::Converge) {
-        run.first_failure.get_or_init(|| failure.clone());
+        run.first_failure.get_or_init(|| failure.clone().into());
     }
     let has_open_check = scope
         .step

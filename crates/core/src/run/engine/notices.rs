@@ -3,7 +3,8 @@
 use shell_words::quote;
 
 use super::job::Job;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::outcome::Failure;
 use crate::plan::Command;
 use crate::state::made_with::Outdated;
 

@@ -10,9 +10,10 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::seat::Seat;
-use crate::compat::exit_code_of;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::TimeLimit;
+use crate::outcome::Failure;
+use crate::outcome::plugins::exit_code_of;
 use crate::run::members::ports::table::Forwarded;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;

@@ -6,9 +6,9 @@ use super::infrastructure::{until_hypervisor_fails, until_interruption};
 use super::job::Job;
 use super::scope::Scope;
 use super::stalled::blame_stall;
-use crate::event::Failure;
-use crate::matrix::{Block, Step, each};
+use crate::outcome::Failure;
 use crate::plan::Command;
+use crate::plan::tree::{Block, Step, each};
 use crate::run::api::handles::StepContext;
 use crate::run::api::traits::Execute;
 use crate::run::fault::cover_new_addresses;
@@ -45,18 +45,15 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     }
     let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
     let began = job.clock.now();
-    let (behavior, cx) = (step.behavior(), StepContext { job, step, scope });
+    let behavior = step.action.executor();
+    let cx = StepContext { job, step, scope };
     let changing = checkpoints::intervene_by_step(job, step);
     let result = match behavior
         .command()
         .and_then(|it| LocalCommand::of_step(job, step, &it))
     {
-        Some(command) => {
-            perform_on_workstation(&*behavior, command, cx)
-                .boxed()
-                .await
-        }
-        None => perform_action(&*behavior, cx).await,
+        Some(command) => perform_on_workstation(behavior, command, cx).boxed().await,
+        None => perform_action(behavior, cx).await,
     };
     if let Some(span) = span {
         job.recorder.converge_ended(span);
@@ -119,18 +116,19 @@ async fn perform_action(behavior: &dyn Execute, cx: StepContext<'_>) -> Result<(
 
 /// Lets the steps that watch get ready before a block whose children run at the same time.
 pub(super) async fn prepare_watchers(job: &Job<'_>, block: &Block, scope: &Scope) {
-    if !block.shape.form().is_parallel {
+    if !block.shape.form.is_parallel {
         return;
     }
     let mut watchers = Vec::new();
-    for node in block.shape.children() {
+    for node in &block.shape.children {
         each(node, &mut |step| {
             watchers.extend(step.form().watches.then(|| step.clone()));
         });
     }
     for step in &watchers {
         if step.suite.is_none() || job.living(step).is_ok() {
-            step.behavior()
+            step.action
+                .executor()
                 .prepare(StepContext { job, step, scope })
                 .await;
         }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use banquet_sdk::Section;
 
-use crate::compat;
-use crate::matrix::{Action, Instance, Step};
-use crate::plan::{Sought, Task};
+use crate::matrix::Instance;
+use crate::plan::Sought;
+use crate::plan::tree::{Action, Step, Task};
 
 /// An action, and the instance with the settings that hold for it.
 #[derive(Clone)]
@@ -31,7 +31,7 @@ impl Work {
             action,
             instance: instance.clone(),
             overrides: Arc::default(),
-            tests: Sought::of(task, instance, None),
+            tests: task.sought(instance, None),
             idempotent: false,
             files_except: None,
             rolling: false,
@@ -40,7 +40,7 @@ impl Work {
 
     /// For calls of plugins outside of any action.
     pub fn plain(instance: &Arc<Instance>, task: &Task) -> Self {
-        Self::of(compat::NO_ACTION, instance, task)
+        Self::of(task.table.idle.clone(), instance, task)
     }
 
     /// The action of a step, with the settings that the step brings.
@@ -51,7 +51,7 @@ impl Work {
             work.instance = Arc::new(instance.for_step(step));
             work.overrides = settings;
         }
-        work.tests = Sought::of(task, instance, Some(step));
+        work.tests = task.sought(instance, Some(step));
         work.idempotent = step.options.idempotent;
         work.files_except.clone_from(&step.options.files_except);
         work.rolling = step.rolling;

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
-use crate::compat;
 use crate::event::{EventKind, Planned};
-use crate::matrix::{Cluster, StepNode};
-use crate::plan::{Item, Subject, Task, case, title};
+use crate::matrix::phases;
+use crate::plan::Subject;
+use crate::plan::title::{case, title};
+use crate::plan::tree::{Cluster, Item, StepNode, Task};
 
 /// Name of the platform that a subject is on.
 pub(crate) fn platform(subject: &Subject) -> &str {
@@ -18,9 +19,9 @@ pub(crate) fn platform(subject: &Subject) -> &str {
 /// Work on the subject of `task` begins, by the command `command`.
 pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
     let members = || task.subject.members().iter();
-    let (cluster, suite, steps) = match &task.subject {
-        Subject::Cluster(cluster) => (true, &cluster.multisuite, planned(cluster)),
-        Subject::Instance(instance) => (false, &instance.suite, Vec::new()),
+    let (cluster, suite) = match &task.subject {
+        Subject::Cluster(cluster) => (true, &cluster.multisuite),
+        Subject::Instance(instance) => (false, &instance.suite),
     };
     EventKind::SubjectStarted {
         subject: task.subject.name().into(),
@@ -30,19 +31,19 @@ pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
         cluster,
         suite: suite.clone(),
         platform: platform(&task.subject).into(),
-        steps,
+        steps: task.whole_cluster().map(planned).unwrap_or_default(),
         items: task.items.iter().map(item).collect(),
     }
 }
 
 fn item(item: &Item) -> String {
     match item {
-        Item::Gossip(_) => compat::GOSSIP.word().into(),
-        Item::All { action, .. } => action.form().word.into(),
-        Item::LateGossip => compat::LATE_GOSSIP.word().into(),
-        Item::Snapshot(_) => compat::SNAPSHOT.word().into(),
-        Item::Restore(_) => compat::RESTORE.word().into(),
-        Item::Heal => compat::HEAL.word().into(),
+        Item::Gossip(_) => phases::GOSSIP.word().into(),
+        Item::All { action, .. } => action.form.word.into(),
+        Item::LateGossip => phases::LATE_GOSSIP.word().into(),
+        Item::Snapshot(_) => phases::SNAPSHOT.word().into(),
+        Item::Restore(_) => phases::RESTORE.word().into(),
+        Item::Heal => phases::HEAL.word().into(),
         Item::Step { number, .. } => number.to_string(),
     }
 }
@@ -65,8 +66,8 @@ fn planned(cluster: &Cluster) -> Vec<Planned> {
 
 fn describe(cluster: &Cluster, node: &StepNode, step: &[usize]) -> Planned {
     let (action, suite, checks) = match node {
-        StepNode::Step(step) => (step.action.kind(), step.suite.as_ref(), step.checks()),
-        StepNode::Block(block) => (block.shape.kind(), None, block.options.expect_failure),
+        StepNode::Step(step) => (step.action.kind, step.suite.as_ref(), step.checks()),
+        StepNode::Block(block) => (block.shape.kind, None, block.options.expect_failure),
     };
     let member = suite.and_then(|suite| cluster.member(suite));
     Planned {

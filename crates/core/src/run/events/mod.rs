@@ -1,7 +1,6 @@
 //! Produces the events and the summary of a run. The types of events are in [`crate::event`].
 
 pub(crate) mod described;
-pub(crate) mod failure;
 pub(crate) mod secrets;
 pub(crate) mod sink;
 pub(crate) mod summary;

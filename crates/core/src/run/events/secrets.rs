@@ -7,13 +7,13 @@ use banquet_sdk::Section;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
 
-use crate::matrix::{Instance, Kind, each};
-use crate::plan::Plan;
+use crate::matrix::{Instance, Kind};
+use crate::plan::tree::{Task, each};
 use crate::run::kitchen::Kitchen;
 
 /// What must not be shown: what the caller knows, and what the settings of all that is worked on
 /// and the workstation's environment hold under names of secrets.
-pub(crate) fn secrets(plan: &Plan, kitchen: &Kitchen) -> Secrets {
+pub(crate) fn secrets(tasks: &[Task], kitchen: &Kitchen) -> Secrets {
     let mut found = Gather::default();
     let mut seen = HashSet::new();
     let mut add = |section: &Arc<Section>, found: &mut Gather| {
@@ -21,7 +21,7 @@ pub(crate) fn secrets(plan: &Plan, kitchen: &Kitchen) -> Secrets {
             found.tree(&Value::Object(section.values.clone()));
         }
     };
-    for task in &plan.tasks {
+    for task in tasks {
         let others = task.cluster.iter().flat_map(|cluster| &cluster.members);
         for member in task.subject.members().iter().chain(others) {
             sections(member).for_each(|section| add(section, &mut found));

@@ -13,16 +13,18 @@ use futures::FutureExt;
 
 use super::container_starts::unless_restarting;
 use super::rules::{Host, Presence, involves};
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::TimeLimit;
+use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::address_book::Addresses;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::run::services::faults::lacks_network;
-use crate::state::{Broken, Impact};
+use crate::state::Impact;
 
 /// How long a member may take to list its addresses.
 const LIST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -31,12 +33,12 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(60);
 const SILENCE_POLL: Duration = Duration::from_millis(200);
 
 /// Whether one of `faults` needs the addresses of `member`.
-pub(super) fn is_involved(member: &Member, faults: &[Broken]) -> bool {
+pub(super) fn is_involved(member: &Member, faults: &[LedgerEntry]) -> bool {
     faults.iter().any(|it| involves(it, &member.instance.name))
 }
 
 /// The living members with their last known addresses. It asks nobody.
-pub(super) fn known_hosts<'a>(job: &'a Job<'_>, faults: &[Broken]) -> Vec<Host<'a>> {
+pub(super) fn known_hosts<'a>(job: &'a Job<'_>, faults: &[LedgerEntry]) -> Vec<Host<'a>> {
     let host = |member: &'a Member| {
         let mut addresses = job.addresses.get(&member.instance.name);
         if let Some(address) = member.state().address().and_then(parse_address) {

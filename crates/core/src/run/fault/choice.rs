@@ -6,8 +6,10 @@ use banquet_sdk::Exec;
 use banquet_sdk_tools::tasks::join_all;
 use futures::future::BoxFuture;
 
-use crate::event::{Cause, Failure};
-use crate::matrix::{Choice, Step};
+use crate::event::Cause;
+use crate::matrix::Choice;
+use crate::outcome::Failure;
+use crate::plan::tree::Step;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;

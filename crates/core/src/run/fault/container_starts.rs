@@ -8,11 +8,11 @@ use banquet_sdk::main_process::{MainProcess, Phase};
 use tokio::time::{Instant, sleep};
 
 use super::rules::Network;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::Member;
-use crate::state::Broken;
 
 /// How long the engine may take to notice that a container has ended.
 const NOTICE: Duration = Duration::from_secs(5);
@@ -72,7 +72,7 @@ pub(super) async fn warn_of_late_rules(
     job: &Job<'_>,
     member: &Member,
     network: &Network<'_>,
-    faults: &[Broken],
+    faults: &[LedgerEntry],
     was_expected: bool,
 ) {
     if !find_driver(job, member).is_some_and(|(driver, cx)| driver.has_main_process(&cx)) {

@@ -8,13 +8,13 @@ use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::Member;
-use crate::state::Broken;
 
 pub(super) async fn report_restored(
     job: &Job<'_>,
     member: &Member,
-    flushed: &[Broken],
+    flushed: &[LedgerEntry],
     scope: &Scope,
 ) {
     for fault in flushed {
@@ -36,7 +36,11 @@ pub(super) async fn report_restored(
 }
 
 /// The faults whose rules `member` should have, if it has none.
-pub(super) async fn list_flushed(job: &Job<'_>, member: &Member, scope: &Scope) -> Vec<Broken> {
+pub(super) async fn list_flushed(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Vec<LedgerEntry> {
     let (name, _turn) = (&member.instance.name, member.links.lock().await);
     let (mut faults, held) = (job.ledger.in_force(), job.ledger.held_and_transient().0);
     // A fault that another step is still setting has no rules yet.

@@ -2,6 +2,7 @@
 //! so that the next command undoes what a killed one left. The file is the cluster's record, which
 //! also says how its steps ended and whether its members know each other.
 
+use std::borrow::Borrow;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use jiff::Timestamp;
 
 use super::requested::RequestedFaults;
+use crate::run::fault::entry::{LedgerEntry, ReadFault};
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, HeldFaults, Site};
@@ -23,6 +25,9 @@ pub(crate) struct Ledger {
     run: String,
     clock: Clock,
     record: Mutex<ClusterRecord>,
+    /// The faults of `record`.
+    entries: Mutex<Vec<LedgerEntry>>,
+    read_fault: ReadFault,
     /// The faults of this run, in the order in which they were set.
     begun: Mutex<Vec<Begun>>,
     /// Numbers of the faults that are being undone.
@@ -53,8 +58,8 @@ pub(crate) fn named(broken: &Broken) -> String {
 }
 
 /// What is still in force, in a sentence; none where nothing is.
-pub(crate) fn left(broken: &[Broken]) -> Option<String> {
-    let all: Vec<String> = broken.iter().map(named).collect();
+pub(crate) fn left(broken: &[impl Borrow<Broken>]) -> Option<String> {
+    let all: Vec<String> = broken.iter().map(|fault| named(fault.borrow())).collect();
     (!all.is_empty()).then(|| format!("Still in force: {}.", all.join("; ")))
 }
 
@@ -67,6 +72,7 @@ impl Ledger {
         run: &str,
         anew: bool,
         clock: Clock,
+        read_fault: ReadFault,
     ) -> Result<Self, Error> {
         let record = match cluster.map(|name| ClusterRecord::read(kitchen, name)) {
             None => ClusterRecord::default(),
@@ -77,6 +83,8 @@ impl Ledger {
             place: cluster.map(|name| (kitchen.into(), name.into())),
             run: run.into(),
             clock,
+            entries: Mutex::new(record.broken.iter().cloned().map(read_fault).collect()),
+            read_fault,
             record: Mutex::new(record),
             begun: Mutex::default(),
             undoing: Mutex::default(),
@@ -94,6 +102,7 @@ impl Ledger {
         let mut record = locked(&self.record);
         let before = record.broken.len();
         change(&mut record);
+        self.update_entries(&record.broken);
         if record.broken.len() != before {
             locked(&self.timeline).push((
                 self.clock.now(),
@@ -102,6 +111,17 @@ impl Ledger {
         }
         record.run.clone_from(&self.run);
         record.write(kitchen, cluster)
+    }
+
+    fn update_entries(&self, stored: &[Broken]) {
+        let mut entries = locked(&self.entries);
+        let known = std::mem::take(&mut *entries);
+        for broken in stored {
+            entries.push(match known.iter().find(|entry| entry.stored == *broken) {
+                Some(entry) => entry.clone(),
+                None => (self.read_fault)(broken.clone()),
+            });
+        }
     }
 
     /// The seed for a random choice: `own`, or if the run `resumes`, that of the run before.
@@ -120,7 +140,7 @@ impl Ledger {
         step: &str,
         what: Damage,
         groups: Vec<Vec<String>>,
-    ) -> Result<Broken, Error> {
+    ) -> Result<LedgerEntry, Error> {
         let mut broken = Broken {
             id: 0,
             step: step.into(),
@@ -140,7 +160,7 @@ impl Ledger {
             record.broken.push(broken.clone());
         })?;
         self.begins(step);
-        Ok(broken)
+        Ok((self.read_fault)(broken))
     }
 
     /// The fault `id` has turned out to break something else.
@@ -161,8 +181,8 @@ impl Ledger {
     }
 
     /// What is broken, also what is being undone.
-    pub fn broken(&self) -> Vec<Broken> {
-        locked(&self.record).broken.clone()
+    pub fn broken(&self) -> Vec<LedgerEntry> {
+        locked(&self.entries).clone()
     }
 
     /// Keeps the faults that an earlier `kitchen step` has left in force.
@@ -180,7 +200,7 @@ impl Ledger {
 
     /// Keeps all current faults in force, in this run and in later ones.
     pub fn hold_all(&self) -> Result<(), Error> {
-        let broken = self.broken();
+        let broken = locked(&self.record).broken.clone();
         if let Some((kitchen, cluster)) = &self.place {
             HeldFaults::write(kitchen, cluster, &broken)?;
         }
@@ -194,14 +214,14 @@ impl Ledger {
     }
 
     /// The faults that stay in force when the run ends, and the others.
-    pub fn held_and_transient(&self) -> (Vec<Broken>, Vec<Broken>) {
+    pub fn held_and_transient(&self) -> (Vec<LedgerEntry>, Vec<LedgerEntry>) {
         let held = locked(&self.held).clone();
         let broken = self.broken().into_iter();
         broken.partition(|fault| held.contains(&fault.id))
     }
 
     /// What is broken and is to stay so.
-    pub fn in_force(&self) -> Vec<Broken> {
+    pub fn in_force(&self) -> Vec<LedgerEntry> {
         let undoing = locked(&self.undoing).clone();
         let mut broken = self.broken();
         broken.retain(|it| !undoing.contains(&it.id));
@@ -209,14 +229,14 @@ impl Ledger {
     }
 
     /// All that keeps an instance from answering: it was switched off or frozen.
-    pub fn silences(&self, instance: &str) -> Vec<Broken> {
+    pub fn silences(&self, instance: &str) -> Vec<LedgerEntry> {
         let mut broken = self.broken();
         broken.retain(|it| it.concerns(instance) && it.impact().is_power());
         broken
     }
 
     /// The first of the [`silences`](Self::silences) of an instance.
-    pub fn silenced(&self, instance: &str) -> Option<Broken> {
+    pub fn silenced(&self, instance: &str) -> Option<LedgerEntry> {
         self.silences(instance).into_iter().next()
     }
 
@@ -250,7 +270,7 @@ impl Ledger {
     }
 
     /// The faults of `instance` that wait for it, the latest first.
-    pub fn deferred(&self, instance: &str) -> Vec<Broken> {
+    pub fn deferred(&self, instance: &str) -> Vec<LedgerEntry> {
         let ids = locked(&self.undoing).clone();
         self.broken()
             .into_iter()
@@ -340,6 +360,7 @@ impl Ledger {
         let mut record = locked(&self.record);
         let mut broken = std::mem::take(&mut *record).broken;
         broken.retain(Broken::outlives_members);
+        self.update_entries(&broken);
         if broken.is_empty() {
             return ClusterRecord::remove(kitchen, cluster);
         }
@@ -353,9 +374,18 @@ mod tests {
     use std::slice::from_ref;
 
     use super::*;
+    use crate::compat::stored::read_fault;
 
     fn open(kitchen: &Path) -> Ledger {
-        Ledger::open(kitchen, Some("shop"), "run", false, Clock::start()).unwrap()
+        Ledger::open(
+            kitchen,
+            Some("shop"),
+            "run",
+            false,
+            Clock::start(),
+            read_fault,
+        )
+        .unwrap()
     }
 
     fn on_disk(kitchen: &Path) -> ClusterRecord {
@@ -379,11 +409,14 @@ mod tests {
         );
         let (off, cut) = (off.unwrap(), cut.unwrap());
         assert_ne!(off.id, cut.id);
-        assert_eq!(on_disk(kitchen.path()).broken, [off.clone(), cut.clone()]);
+        assert_eq!(
+            on_disk(kitchen.path()).broken,
+            [off.stored.clone(), cut.stored.clone()]
+        );
         let begun: Vec<String> = ledger.begun().into_iter().map(|it| it.what).collect();
         assert_eq!(begun, ["stop web", "partition web | db"]);
         let undoing = ledger.undoing(&[cut.id]);
-        assert_eq!(ledger.in_force(), from_ref(&off));
+        assert!(matches!(&ledger.in_force()[..], [only] if only.stored == off.stored));
         assert_eq!(
             on_disk(kitchen.path()).broken.len(),
             2,
@@ -392,10 +425,13 @@ mod tests {
         drop(undoing);
         assert_eq!(ledger.in_force().len(), 2, "it could not be undone");
         ledger.strike_off(&[cut.id]).unwrap();
-        assert_eq!(on_disk(kitchen.path()).broken, from_ref(&off));
+        assert_eq!(on_disk(kitchen.path()).broken, from_ref(&off.stored));
         // The next command finds it.
-        assert_eq!(open(kitchen.path()).silenced("web"), Some(off));
-        assert_eq!(ledger.silenced("db"), None);
+        assert_eq!(
+            open(kitchen.path()).silenced("web").unwrap().stored,
+            off.stored
+        );
+        assert!(ledger.silenced("db").is_none());
     }
 
     #[test]
@@ -435,7 +471,15 @@ mod tests {
     #[test]
     fn an_instance_without_a_cluster_has_no_file() {
         let kitchen = tempfile::tempdir().unwrap();
-        let ledger = Ledger::open(kitchen.path(), None, "run", false, Clock::start()).unwrap();
+        let ledger = Ledger::open(
+            kitchen.path(),
+            None,
+            "run",
+            false,
+            Clock::start(),
+            read_fault,
+        )
+        .unwrap();
         ledger.set_all_heard(true).unwrap();
         ledger.remove().unwrap();
         assert!(!ledger.all_heard());
@@ -454,6 +498,7 @@ mod tests {
                 "run",
                 anew,
                 crate::run::observers::clock::Clock::start(),
+                read_fault,
             )
         };
         assert!(open(false).is_err());

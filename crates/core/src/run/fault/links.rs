@@ -16,12 +16,14 @@ use super::holders::inspect_holder;
 use super::link_effect::PeerSet;
 use super::report::{report_healed, report_set};
 use super::rules::{Network, Rules};
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::outcome::Failure;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::api::traits::Fault;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::{Member, names};
 use crate::run::services::faults::lacks_network;
 use crate::state::{Broken, Impact};
@@ -35,16 +37,18 @@ pub(super) async fn break_links(
     scope: &Scope,
 ) -> Result<u64, Failure> {
     let started = Instant::now();
-    let planned = Broken {
+    let planned = (job.run.read_fault)(Broken {
         id: 0,
         step: text.into(),
         what: fault.to_stored(""),
         groups: names(groups),
         since: jiff::Timestamp::now(),
-    };
+    });
     let has_changed = check_coverage(job, &planned, scope).await;
     let has_changed = has_changed.map_err(|it| it.prefixed(text))?;
-    let broken = job.ledger.note(text, planned.what, planned.groups)?;
+    let broken = job
+        .ledger
+        .note(text, planned.stored.what, planned.stored.groups)?;
     let members = job
         .members
         .iter()
@@ -78,7 +82,11 @@ pub(super) async fn break_links(
 
 /// Lists the addresses that a new fault needs, and fails if its rules would miss a peer. Returns
 /// whether any address has changed.
-async fn check_coverage(job: &Job<'_>, fault: &Broken, scope: &Scope) -> Result<bool, Failure> {
+async fn check_coverage(
+    job: &Job<'_>,
+    fault: &LedgerEntry,
+    scope: &Scope,
+) -> Result<bool, Failure> {
     let faults = slice::from_ref(fault);
     let has_changed = refresh(job, &involved(job, faults), scope).await?;
     let network = Network::new(known_hosts(job, faults));
@@ -92,20 +100,20 @@ async fn check_coverage(job: &Job<'_>, fault: &Broken, scope: &Scope) -> Result<
 }
 
 /// The network faults in force.
-fn link_faults(job: &Job<'_>) -> Vec<Broken> {
+fn link_faults(job: &Job<'_>) -> Vec<LedgerEntry> {
     let mut faults = job.ledger.in_force();
     faults.retain(|it| it.impact().is_links());
     faults
 }
 
-fn involved<'a>(job: &'a Job<'_>, faults: &[Broken]) -> Vec<&'a Member> {
+fn involved<'a>(job: &'a Job<'_>, faults: &[LedgerEntry]) -> Vec<&'a Member> {
     let living = job.members.living();
     living.filter(|it| is_involved(it, faults)).collect()
 }
 
 pub(super) async fn undo_links(
     job: &Job<'_>,
-    broken: &[Broken],
+    broken: &[LedgerEntry],
     scope: &Scope,
 ) -> Result<(), Failure> {
     if broken.is_empty() {
@@ -120,7 +128,7 @@ pub(super) async fn undo_links(
             return Ok(());
         };
         let target = FaultTarget::new(Machine::new(job, member, scope), &first.step, "");
-        first.decode().fault.undo(&target).await
+        first.fault.undo(&target).await
     });
     join_all(work)
         .await
@@ -136,7 +144,7 @@ pub(super) async fn undo_links(
 /// The links of all that `broken` concerns become what the record says.
 pub(super) async fn put_those(
     job: &Job<'_>,
-    broken: &[Broken],
+    broken: &[LedgerEntry],
     scope: &Scope,
 ) -> Result<(), Failure> {
     let concerned = job.members.iter().filter(|member| {
@@ -250,7 +258,7 @@ pub(super) fn is_cut_off(job: &Job<'_>, member: &Member) -> bool {
 
 /// A member that `fault` does not name may have to hold the packets of one that it does. A fault
 /// with sides can move another one from netem to the receivers.
-fn has_rules_on(job: &Job<'_>, fault: &Broken, member: &Member) -> bool {
+fn has_rules_on(job: &Job<'_>, fault: &LedgerEntry, member: &Member) -> bool {
     let takes_peer_rules = || {
         job.driver_of(member)
             .is_ok_and(|it| it.as_link_control().is_some())
@@ -264,7 +272,7 @@ fn has_rules_on(job: &Job<'_>, fault: &Broken, member: &Member) -> bool {
     })
 }
 
-fn disturbs_all_peers(fault: &Broken) -> bool {
+fn disturbs_all_peers(fault: &LedgerEntry) -> bool {
     fault
         .link_effect()
         .is_some_and(|it| it.disturbs() && it.peers == PeerSet::All)

@@ -7,6 +7,7 @@ mod choice;
 pub(super) mod command;
 mod container_starts;
 mod destroyed;
+pub(crate) mod entry;
 mod flushes;
 pub(super) mod holders;
 pub(crate) mod ledger;

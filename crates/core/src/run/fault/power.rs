@@ -8,19 +8,21 @@ use super::links::{cover_new_addresses, cover_start, relink, relink_all, report_
 use super::report::report_healed;
 use super::switch::{self, Switch};
 use super::{recreation, sites};
-use crate::compat;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::outcome::Failure;
 use crate::run::actions::gossip::{late_gossip, remind};
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::connect::connect_member;
 use crate::run::members::fault_keys::START_IS_DUE;
 use crate::run::members::member::Member;
 use crate::run::members::service;
 use crate::run::services::health::{check_services, is_service};
-use crate::state::{Broken, Impact, Site};
+use crate::state;
+use crate::state::{Impact, Site};
 
 /// Faults of processes end with the processes.
 pub(super) async fn ended_with_power(
@@ -38,7 +40,7 @@ pub(super) async fn ended_with_power(
 /// Undoes what `broken` says of a member's power, as far as it still is so.
 pub(super) async fn undo_power(
     job: &Job<'_>,
-    broken: &Broken,
+    broken: &LedgerEntry,
     scope: &Scope,
 ) -> Result<(), Failure> {
     let started = Instant::now();
@@ -52,11 +54,10 @@ pub(super) async fn undo_power(
             job.warn(&message).await;
             return Ok(job.ledger.strike_off_instance(name)?);
         }
-        let stored = broken.decode();
         let mut target =
-            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &stored.tag);
+            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
         target.known_status = Some(found);
-        stored.fault.undo(&target).await?;
+        broken.fault.undo(&target).await?;
     }
     // A member that was switched off while it was paused runs again too.
     let mut ended = job.ledger.broken();
@@ -74,7 +75,7 @@ pub(super) async fn undo_power(
 /// while it was off hears of them now.
 pub(super) async fn struck(
     job: &Job<'_>,
-    broken: &[Broken],
+    broken: &[LedgerEntry],
     started: Instant,
     scope: &Scope,
 ) -> Result<(), Failure> {
@@ -82,7 +83,7 @@ pub(super) async fn struck(
     let off = broken
         .iter()
         .filter(|it| it.impact() == Impact::Off)
-        .flat_map(Broken::instances);
+        .flat_map(|entry| entry.instances());
     let off: std::collections::BTreeSet<_> = off.collect();
     let off = Vec::from_iter(off.into_iter().filter_map(|name| job.members.named(name)));
     for member in &off {
@@ -91,7 +92,7 @@ pub(super) async fn struck(
     }
     job.ledger.strike_off(&ids)?;
     // Only a member that is back can be given its network faults again.
-    for name in broken.iter().flat_map(Broken::instances) {
+    for name in broken.iter().flat_map(|entry| entry.instances()) {
         if let Some(member) = job.members.named(name) {
             relink(job, member, scope).await?;
             let waiting = if job.ledger.silenced(name).is_none() {
@@ -193,7 +194,7 @@ pub(super) async fn reopen_recreations(
                 format!("recreate {}", instance.suite),
                 vec![vec![instance.name.clone()]],
             );
-            job.ledger.note(&text, compat::OFF, groups)?;
+            job.ledger.note(&text, state::OFF, groups)?;
             powered(job, member, Power::Stop, scope).await?;
             recreation::begin(job, member, true)?;
         }

@@ -7,7 +7,7 @@ use banquet_sdk_tools::tasks::join_all;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::state::Broken;
+use crate::run::fault::entry::LedgerEntry;
 use crate::timeline::Observed;
 
 /// A member under a fault may never answer.
@@ -49,12 +49,12 @@ impl FaultTarget<'_> {
         } = self.machine;
         let name = &member.instance.name;
         // Only faults that commands set are stored with their tag.
-        let has_tag = |it: &Broken| !self.tag.is_empty() && it.decode().tag == self.tag;
+        let has_tag = |it: &LedgerEntry| !self.tag.is_empty() && it.tag == self.tag;
         if !self.may_restart || job.ledger.deferred(name).iter().any(has_tag) {
             return None;
         }
         let is_own =
-            |it: &Broken| it.step == self.text && it.concerns(name) && it.decode().tag == self.tag;
+            |it: &LedgerEntry| it.step == self.text && it.concerns(name) && it.tag == self.tag;
         let broken = job.ledger.broken().into_iter().find(is_own);
         let recorded = broken.and_then(|it| job.recorder.step_of(&it));
         recorded.or_else(|| (!scope.step.is_empty()).then(|| scope.step.clone()))
@@ -78,16 +78,15 @@ pub(in crate::run) async fn confirm_faults(job: &Job<'_>) {
     join_all(faults.iter().map(|it| confirm(job, it, scope))).await;
 }
 
-async fn confirm(job: &Job<'_>, broken: &Broken, scope: &Scope) {
+async fn confirm(job: &Job<'_>, broken: &LedgerEntry, scope: &Scope) {
     let mut running = broken
         .instances()
         .filter(|it| job.ledger.silenced(it).is_none());
     let Some(member) = running.next().and_then(|it| job.members.named(it)) else {
         return;
     };
-    let stored = broken.decode();
-    let target = FaultTarget::new(Machine::new(job, member, scope), &broken.step, &stored.tag);
-    let confirming = scope.limit(&broken.step, stored.fault.confirm(&target));
+    let target = FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+    let confirming = scope.limit(&broken.step, broken.fault.confirm(&target));
     if !matches!(
         tokio::time::timeout(CONFIRM_LIMIT, confirming).await,
         Ok(Ok(()))

@@ -9,9 +9,9 @@ use super::links::cover_new_addresses;
 use super::report::report_healed;
 use super::requested::RequestedFaults;
 use super::sites;
-use crate::compat;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::actions::Form;
+use crate::outcome::Failure;
 use crate::run::actions::action::action_of_fault;
 use crate::run::actions::hooks;
 use crate::run::engine::job::Job;
@@ -44,7 +44,7 @@ pub(in crate::run) fn begin(
     if let Some(requested) = RequestedFaults::current() {
         requested.add_recreated(&member.instance.name);
     }
-    let (mut state, created) = (member.state(), compat::CREATE.form().word);
+    let (mut state, created) = (member.state(), job.task.table.create.form.word);
     state.set(NEEDS_MACHINE, true);
     if !converges {
         job.converges.forget(&member.instance.suite);
@@ -108,7 +108,7 @@ async fn end_old_faults(job: &Job<'_>, member: &Member, scope: &Scope) -> Result
 }
 
 async fn provision(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    let creation = Work::of(compat::CREATE, &member.instance, job.task);
+    let creation = Work::of(job.task.table.create.clone(), &member.instance, job.task);
     hooks::run(job, member, &creation, "post", scope).await?;
     let converges = list_converges(job, member);
     if converges.is_empty() {
@@ -138,7 +138,11 @@ fn list_converges(job: &Job<'_>, member: &Member) -> Vec<Work> {
         ..Work::step(step, instance, job.task)
     }));
     if converges.is_empty() && last_action.provisions {
-        converges.push(Work::of(compat::CONVERGE, instance, job.task));
+        converges.push(Work::of(
+            job.task.table.converge.clone(),
+            instance,
+            job.task,
+        ));
     }
     // The driver of a service has already applied its own updates.
     converges.retain(|it| {

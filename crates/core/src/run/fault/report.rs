@@ -6,10 +6,15 @@ use crate::event::{EventKind, Place};
 use crate::plan::Persistence;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::monitor::checkpoints;
-use crate::state::Broken;
 
-pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
+pub(super) async fn report_set(
+    job: &Job<'_>,
+    broken: &LedgerEntry,
+    started: Instant,
+    scope: &Scope,
+) {
     let took = started.elapsed();
     checkpoints::delimit_fault(job).await;
     checkpoints::fault_set(job, broken, Persistence::Lasting, &scope.step);
@@ -23,7 +28,12 @@ pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant,
     .await;
 }
 
-pub(super) async fn report_healed(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
+pub(super) async fn report_healed(
+    job: &Job<'_>,
+    broken: &LedgerEntry,
+    started: Instant,
+    scope: &Scope,
+) {
     checkpoints::fault_undone(job, broken);
     job.send(EventKind::FaultHealed {
         place: place_of(job, broken, scope),
@@ -35,7 +45,7 @@ pub(super) async fn report_healed(job: &Job<'_>, broken: &Broken, started: Insta
     .await;
 }
 
-fn place_of(job: &Job<'_>, broken: &Broken, scope: &Scope) -> Place {
+fn place_of(job: &Job<'_>, broken: &LedgerEntry, scope: &Scope) -> Place {
     let mut instances = broken.instances().cloned();
     let instance = instances.next().filter(|_| instances.next().is_none());
     Place {

@@ -9,18 +9,18 @@ use super::links::break_links;
 use super::power::{ended_with_power, struck};
 use super::report::report_set;
 use super::{restarts, sites};
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::plan::Persistence;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::members::member::Member;
-use crate::run::members::member::names;
+use crate::run::fault::entry::LedgerEntry;
+use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::monitor::checkpoints;
 use crate::run::services::faults::affected_groups;
-use crate::state::{Broken, Impact, Site};
+use crate::state::{Impact, Site};
 
 /// Returns the numbers of the entries that stay in the ledger.
 pub(in crate::run) async fn set_fault(
@@ -112,7 +112,7 @@ async fn set_on_member(
     Ok(None)
 }
 
-async fn store(fault: &dyn Fault, target: &FaultTarget<'_>) -> Result<Broken, Failure> {
+async fn store(fault: &dyn Fault, target: &FaultTarget<'_>) -> Result<LedgerEntry, Failure> {
     let Machine { job, member, .. } = target.machine;
     let _settled = if fault.impact().is_power() {
         Some(job.gossiping.lock().await)
@@ -126,7 +126,7 @@ async fn store(fault: &dyn Fault, target: &FaultTarget<'_>) -> Result<Broken, Fa
 async fn set_or_roll_back(
     fault: &dyn Fault,
     target: &FaultTarget<'_>,
-    broken: &Broken,
+    broken: &LedgerEntry,
 ) -> Result<(), Failure> {
     let Err(failure) = fault.set(target).await else {
         return Ok(());

@@ -6,30 +6,32 @@ use tokio::time::Instant;
 
 use super::ledger::left;
 use super::report::report_healed;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::Instance;
+use crate::outcome::Failure;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::Member;
-use crate::state::{Broken, Site};
+use crate::state::Site;
 
 /// With `may_restart`, a service that the fault has ended is started again.
 pub(super) async fn undo(
     job: &Job<'_>,
-    broken: &Broken,
+    broken: &LedgerEntry,
     may_restart: bool,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let (started, stored) = (Instant::now(), broken.decode());
+    let started = Instant::now();
     if let Some(member) = broken.instances().find_map(|name| job.members.named(name)) {
         let mut target =
-            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &stored.tag);
+            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
         target.may_restart = may_restart;
-        let uses_commands = stored.fault.uses_commands();
+        let uses_commands = broken.fault.uses_commands();
         // A driver gets the combination of the faults in force, which must not include this one.
         let _undoing = (!uses_commands).then(|| job.ledger.undoing(&[broken.id]));
-        stored.fault.undo(&target).await.map_err(|mut failure| {
+        broken.fault.undo(&target).await.map_err(|mut failure| {
             // A process may have crashed. Any other fault that stays leaves the machine unusable.
             if uses_commands && broken.impact().site() != Some(Site::Processes) {
                 failure.cause = failure.cause.max(Cause::Infrastructure);
@@ -50,17 +52,16 @@ pub(super) async fn notify_of_boot(
 ) -> Result<(), Failure> {
     for broken in job.ledger.in_force() {
         if broken.concerns(&member.instance.name) {
-            let stored = broken.decode();
             let target =
-                FaultTarget::new(Machine::new(job, member, scope), &broken.step, &stored.tag);
-            stored.fault.after_boot(&target).await?;
+                FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+            broken.fault.after_boot(&target).await?;
         }
     }
     Ok(())
 }
 
 /// The faults of `member` at these sites, the latest first.
-pub(super) fn at(job: &Job<'_>, member: &Member, sites: &[Site]) -> Vec<Broken> {
+pub(super) fn at(job: &Job<'_>, member: &Member, sites: &[Site]) -> Vec<LedgerEntry> {
     job.ledger
         .broken()
         .into_iter()

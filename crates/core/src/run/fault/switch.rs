@@ -3,8 +3,8 @@
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::{Context, Driver, Error, Power, State};
 
-use crate::compat::power_word;
-use crate::event::Failure;
+use crate::matrix::phases::power_word;
+use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -9,17 +9,18 @@ use super::links::{list_covered_addresses, undo_links};
 use super::power::{reopen_recreations, run_due_starts, undo_power};
 use super::requested::RequestedFaults;
 use super::sites;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::ledger::left;
 use crate::run::members::service::ready;
 use crate::run::monitor::checkpoints;
-use crate::state::{Broken, Site};
+use crate::state::Site;
 
 impl Failure {
     /// The same, of the attempt to undo `broken`.
-    fn undoing(self, broken: &[Broken]) -> Self {
+    fn undoing(self, broken: &[LedgerEntry]) -> Self {
         let steps: Vec<String> = broken.iter().map(|it| format!("`{}`", it.step)).collect();
         self.prefixed(format!("undo {}", steps.join(", ")))
     }
@@ -70,12 +71,12 @@ pub(in crate::run) async fn undo(job: &Job<'_>, ids: &[u64], scope: &Scope) -> R
     in_service(job, &broken, scope).await
 }
 
-async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(), Failure> {
+async fn in_service(job: &Job<'_>, mended: &[LedgerEntry], scope: &Scope) -> Result<(), Failure> {
     let scope = Scope::new(&job.run.stop.soon).at_step(&scope.step);
     let names = mended
         .iter()
         .filter(|it| !it.impact().is_links())
-        .flat_map(Broken::instances);
+        .flat_map(|entry| entry.instances());
     let waits: Vec<_> = names
         .filter_map(|name| job.members.named(name))
         .map(|member| ready(job, member, &scope))
@@ -85,14 +86,14 @@ async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(
 
 /// Undoes these faults: power first, so that machines can be reached, then the others. All are
 /// tried; what could not be undone stays on the record.
-async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), Failure> {
+async fn mend(job: &Job<'_>, broken: Vec<LedgerEntry>, scope: &Scope) -> Result<(), Failure> {
     job.recorder.undo_began(&broken);
     checkpoints::delimit_fault(job).await;
     let (power, others): (Vec<_>, Vec<_>) =
         broken.into_iter().partition(|it| it.impact().is_power());
     let (links, commands): (Vec<_>, Vec<_>) =
         others.into_iter().partition(|it| it.impact().is_links());
-    let must_wait = |it: &Broken| {
+    let must_wait = |it: &LedgerEntry| {
         it.impact().site() != Some(Site::Workstation)
             && it
                 .instances()

@@ -4,16 +4,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::Shell;
-use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, wording};
+use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, Shell, wording};
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
-use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::shell::{stop_locally_on_error_in_gate, stop_on_error_in_gate};
 
 use super::connect::connect;
 use super::member::Member;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::engine::context::{on_member, on_workstation};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -6,9 +6,11 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::member::Member;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::matrix::TimeLimit;
 use crate::matrix::actions::Form;
-use crate::matrix::{Step, TimeLimit};
+use crate::outcome::Failure;
+use crate::plan::tree::Step;
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -23,14 +25,13 @@ const STARTUP_TIME: Duration = Duration::from_secs(1);
 /// Runs the commands of `start`.
 pub(crate) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     let _changing = checkpoints::intervene(job, [member].into_iter());
-    for step in member
-        .instance
-        .service
-        .start
-        .iter()
-        .filter(|_| is_installed(job, member))
-    {
-        let (behavior, scope) = (step.behavior(), &scope.within(step.options.limit.as_ref()));
+    let commands = job.task.services.start(&member.instance);
+    if commands.is_empty() || !is_installed(job, member) {
+        return Ok(());
+    }
+    for step in commands {
+        let behavior = step.action.executor();
+        let scope = &scope.within(step.options.limit.as_ref());
         let ran = scope
             .limit(&step.text, behavior.run(StepContext { job, step, scope }))
             .await;
@@ -46,7 +47,12 @@ pub(crate) async fn start_unless_running(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let service = &member.instance.service;
-    let Some(step) = service.ready.as_ref().filter(|_| !service.start.is_empty()) else {
+    let Some(step) = job
+        .task
+        .services
+        .ready(&member.instance)
+        .filter(|_| !service.start.is_empty())
+    else {
         return start(job, member, scope).await;
     };
     let brief = scope.within(Some(&TimeLimit::new(STARTUP_TIME, "that of one probe")));
@@ -55,7 +61,7 @@ pub(crate) async fn start_unless_running(
         step,
         scope: &brief,
     };
-    if step.behavior().run(cx).await.is_ok() {
+    if step.action.executor().run(cx).await.is_ok() {
         return Ok(());
     }
     match start(job, member, scope).await {
@@ -67,7 +73,7 @@ pub(crate) async fn start_unless_running(
 
 /// Waits until `ready` holds, unless the member is off or paused.
 pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    let Some(step) = &member.instance.service.ready else {
+    let Some(step) = job.task.services.ready(&member.instance) else {
         return Ok(());
     };
     if !is_installed(job, member) || job.ledger.is_down(&member.instance.name) {
@@ -80,7 +86,7 @@ pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
         step,
         scope: &scope,
     };
-    let waited = step.behavior().run(cx).await;
+    let waited = step.action.executor().run(cx).await;
     waited.map_err(|failure| no_recovery(failure, step, member))?;
     checkpoints::ready_has_held(job, member);
     observe(

@@ -13,8 +13,8 @@ use tokio::time::{Instant, timeout};
 use super::readiness::probe_all;
 use super::state::{Depth, READ_LIMIT};
 use super::traffic::Refusal;
-use crate::event::Failure;
 use crate::matrix::Cluster;
+use crate::outcome::{Failure, FailureKind};
 use crate::plan::DestroyPolicy;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::infrastructure::check_infrastructure;
@@ -25,7 +25,7 @@ use crate::run::members::runner::Runner;
 use crate::run::observers::log_marking::awaited_logs;
 use crate::timeline::members::Change;
 use crate::verdict::rules::members::{Incident, attribute_failure, list_incidents, suite_of};
-use crate::verdict::rules::{Evidence, FaultClass, is_weak_pass};
+use crate::verdict::rules::{Evidence, FaultClass};
 use crate::verdict::text::count_of;
 
 const SHOWN_FINDINGS: usize = 6;
@@ -62,12 +62,13 @@ pub(crate) async fn explain(
         return failure;
     };
     // A gate fails at no particular moment.
-    let failed_at = (!is_weak_pass(&failure)).then(|| job.clock.now());
+    let is_weak_pass = failure.kind == FailureKind::WeakPass;
+    let failed_at = (!is_weak_pass).then(|| job.clock.now());
     // An engine that restarts ends all containers, and says so by itself.
     if check_infrastructure(job, None).await.is_err() {
         return failure;
     }
-    let refusals = examine(job, is_weak_pass(&failure)).await;
+    let refusals = examine(job, is_weak_pass).await;
     let (mut failure, findings) = job.recorder.read(|evidence, timeline| {
         let member = member.map(|it| it.instance.name.as_str());
         let mut incidents = list_incidents(timeline);

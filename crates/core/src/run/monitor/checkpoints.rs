@@ -11,15 +11,17 @@ use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
 use super::state::{Depth, Intervention, Means, READ_LIMIT};
-use crate::event::Failure;
-use crate::matrix::{Kind, Step, StepNode};
+use crate::matrix::Kind;
+use crate::outcome::Failure;
+use crate::plan::tree::{Step, StepNode};
 use crate::plan::{Command, DestroyPolicy, Persistence, Request, Subject};
 use crate::run::engine::job::Job;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::PeerSet;
 use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
 use crate::run::services::health::is_service;
-use crate::state::{Broken, Impact, Site};
+use crate::state::{Impact, Site};
 use crate::timeline::traffic::FaultProperties;
 
 /// With the value `off`, nothing is measured.
@@ -109,11 +111,10 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     }
     // The driver has waited for the health of its services.
     for member in job.members.living().filter(|it| is_service(job, it)) {
-        if member
-            .instance
-            .service
-            .ready
-            .as_ref()
+        if job
+            .task
+            .services
+            .ready(&member.instance)
             .is_some_and(|it| it.behavior().asks_driver())
         {
             record_ready(job, member);
@@ -219,12 +220,11 @@ pub(crate) fn step_passed(job: &Job<'_>, step: &Step) {
         .member(&member.instance.name)
         .awaited_ports
         .extend(port);
-    if member
-        .instance
-        .service
-        .ready
-        .as_ref()
-        .is_some_and(|it| it.action == step.action)
+    if job
+        .task
+        .services
+        .ready(&member.instance)
+        .is_some_and(|ready| ready.released.action == step.released.action)
     {
         record_ready(job, member);
     }
@@ -242,8 +242,13 @@ pub(crate) async fn delimit_fault(job: &Job<'_>) {
 }
 
 /// `broken` does not show its `persistence`: a reboot is stored as a member that is off.
-pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, persistence: Persistence, step: &[usize]) {
-    let (index, fault) = (job.recorder.fault_set(broken, step), broken.decode().fault);
+pub(crate) fn fault_set(
+    job: &Job<'_>,
+    broken: &LedgerEntry,
+    persistence: Persistence,
+    step: &[usize],
+) {
+    let (index, fault) = (job.recorder.fault_set(broken, step), &broken.fault);
     let mut tracks = job.monitor.tracks();
     (tracks.expects_faults, tracks.has_faults) = (true, true);
     let effect = fault.link_effect().unwrap_or_default();
@@ -263,7 +268,7 @@ pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, persistence: Persistence
     });
 }
 
-pub(crate) fn fault_undone(job: &Job<'_>, broken: &Broken) {
+pub(crate) fn fault_undone(job: &Job<'_>, broken: &LedgerEntry) {
     job.recorder.fault_undone(broken);
     if !broken.impact().is_links() {
         // The next reading may be the first one that shows the effects of the fault.

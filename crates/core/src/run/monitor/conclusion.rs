@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::readiness::probe_at_end;
 use super::state::{Depth, READ_LIMIT};
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::plan::and_more;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

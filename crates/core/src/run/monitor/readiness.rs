@@ -7,7 +7,8 @@ use futures::FutureExt;
 use tokio::time::{Instant, sleep};
 
 use super::state::Tracks;
-use crate::matrix::{Step, TimeLimit};
+use crate::matrix::TimeLimit;
+use crate::plan::tree::Step;
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -95,7 +96,7 @@ fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
     let candidates = job.members.living().filter_map(|member| {
         let (name, ready) = (
             &member.instance.name,
-            member.instance.service.ready.as_ref()?,
+            job.task.services.ready(&member.instance)?,
         );
         let track = tracks.members.get(name)?;
         let can_answer = track.is_running() && !job.ledger.is_down(name);
@@ -112,7 +113,8 @@ async fn holds(job: &Job<'_>, step: &Step, limit: Duration) -> bool {
     let mut scope =
         Scope::new(&job.run.stop.soon).within(Some(&TimeLimit::new(limit, "that of one probe")));
     scope.is_single_probe = true;
-    step.behavior()
+    step.action
+        .executor()
         .run(StepContext {
             job,
             step,

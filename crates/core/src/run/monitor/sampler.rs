@@ -118,7 +118,7 @@ fn list_faulty(job: &Job<'_>) -> HashSet<String> {
         .filter(|it| job.services.may_restart(&it.instance.suite));
     let restarting = restarting.map(|it| it.instance.name.clone());
     faults
-        .flat_map(|it| it.groups)
+        .flat_map(|it| it.stored.groups)
         .flatten()
         .chain(restarting)
         .collect()

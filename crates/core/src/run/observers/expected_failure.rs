@@ -2,10 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
+use super::former_wording::restore_former_wording;
 use super::probe::pattern;
-use crate::compat::restore_former_wording;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::FailureReason;
+use crate::outcome::Failure;
 use crate::run::mutex::locked;
 use crate::verdict::rules::FailureOutput;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 
 use super::log_marks::Marks;
-use crate::matrix::{Step, each};
+use crate::plan::tree::{Step, each};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -64,7 +64,9 @@ pub(crate) fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
             );
         }
     };
-    member.instance.service.ready.iter().for_each(&mut add_file);
+    if let Some(ready) = job.task.services.ready(&member.instance) {
+        add_file(ready);
+    }
     for node in job.task.cluster.iter().flat_map(|cluster| &cluster.steps) {
         each(node, &mut |step| add_file(step));
     }

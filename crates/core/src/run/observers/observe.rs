@@ -1,10 +1,10 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
 use super::properties::describe_check;
-use crate::compat::FailureKind;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::actions::Effect;
-use crate::matrix::{Action, Step};
+use crate::outcome::{Failure, FailureKind};
+use crate::plan::tree::{Action, Step};
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -28,7 +28,10 @@ pub(crate) fn observe_check(
     } else {
         Timing::Once
     };
-    let viewpoint = step.behavior().viewpoint(StepContext { job, step, scope });
+    let viewpoint = step
+        .action
+        .executor()
+        .viewpoint(StepContext { job, step, scope });
     observe(job, scope, (viewpoint, timing), began, result);
 }
 
@@ -82,7 +85,7 @@ pub(crate) fn blame_timeout(
     action: &Action,
     member: Option<&Member>,
 ) -> Failure {
-    let form = action.form();
+    let form = action.form;
     if !form.provisions && form.effect != Effect::Checks && !form.timeout_fails_test {
         return failure;
     }
@@ -92,7 +95,7 @@ pub(crate) fn blame_timeout(
         Cause::Verify
     };
     let was_reached = member.is_none_or(|member| member.connection.is_established());
-    if failure.cause == Cause::Timeout && was_reached && failure.kind() != FailureKind::Stalled {
+    if failure.cause == Cause::Timeout && was_reached && failure.kind != FailureKind::Stalled {
         failure.cause = cause;
     }
     failure

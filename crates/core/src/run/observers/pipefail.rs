@@ -2,8 +2,9 @@
 
 use banquet_sdk_tools::script::simple_commands;
 
-use crate::event::Failure;
-use crate::matrix::{Action, Instance, Step};
+use crate::matrix::Instance;
+use crate::outcome::Failure;
+use crate::plan::tree::{Action, Step};
 use crate::plan::{posix_command, runs_one_of};
 use crate::run::engine::job::Job;
 
@@ -18,7 +19,7 @@ pub(crate) fn explain_pipefail(
     mut failure: Failure,
 ) -> Failure {
     if job.run.options.gate
-        && let Some(code) = failure.exit_code()
+        && let Some(code) = failure.exit_code
         && let Some(command) = posix_command(job.registry(), action, member, step)
     {
         failure.hints.extend(find_hint(&command, code));

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use crate::expression::{Names, peers};
-use crate::matrix::StepNode;
+use crate::plan::tree::StepNode;
 use crate::run::engine::job::Job;
 use crate::timeline::traffic::CheckProperties;
 
@@ -23,7 +23,7 @@ pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
     let instance = job.of_step(step).ok().map(|it| it.instance.for_step(step));
     let (question, demand) = (
         behavior.question(instance.as_ref()),
-        format!("{:?}", (&step.action, &step.overrides)),
+        format!("{:?}", (&step.released.action, &step.overrides)),
     );
     let variables = behavior
         .command()

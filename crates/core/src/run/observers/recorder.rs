@@ -5,9 +5,9 @@ use std::sync::{Mutex, MutexGuard};
 
 use super::clock::Clock;
 use crate::event::Sample;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::PeerSet;
 use crate::run::mutex::locked;
-use crate::state::Broken;
 use crate::timeline::Entry;
 use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
 
@@ -53,7 +53,7 @@ impl Recorder {
     }
 
     /// Returns the index of the span.
-    pub fn fault_set(&self, broken: &Broken, step: &[usize]) -> usize {
+    pub fn fault_set(&self, broken: &LedgerEntry, step: &[usize]) -> usize {
         let class = match broken.link_effect().map(|it| it.peers) {
             Some(PeerSet::NameServers) => FaultClass::Dns,
             Some(_) => FaultClass::Network,
@@ -102,7 +102,7 @@ impl Recorder {
     }
 
     /// The step of this run that has set the fault.
-    pub fn step_of(&self, broken: &Broken) -> Option<Vec<usize>> {
+    pub fn step_of(&self, broken: &LedgerEntry) -> Option<Vec<usize>> {
         let state = self.state();
         Some(
             state.evidence.faults[*state.spans.get(&broken.id)?]
@@ -111,7 +111,7 @@ impl Recorder {
         )
     }
 
-    pub fn undo_began(&self, faults: &[Broken]) {
+    pub fn undo_began(&self, faults: &[LedgerEntry]) {
         for broken in faults {
             self.update_span(broken, |span, now| {
                 span.undo_began = span.undo_began.or(Some(now));
@@ -119,11 +119,11 @@ impl Recorder {
         }
     }
 
-    pub fn fault_undone(&self, broken: &Broken) {
+    pub fn fault_undone(&self, broken: &LedgerEntry) {
         self.update_span(broken, |span, now| span.until = Some(now));
     }
 
-    fn update_span(&self, broken: &Broken, update: impl FnOnce(&mut FaultSpan, u64)) {
+    fn update_span(&self, broken: &LedgerEntry, update: impl FnOnce(&mut FaultSpan, u64)) {
         let mut state = self.state();
         if let Some(index) = state.spans.get(&broken.id).copied() {
             update(&mut state.evidence.faults[index], self.clock.now());

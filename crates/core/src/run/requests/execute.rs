@@ -7,9 +7,12 @@ use tokio_util::sync::CancellationToken;
 
 use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
 use crate::config::Config;
-use crate::event::{Cause, EventKind, Failure, Outcome};
-use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
-use crate::plan::{Facts, Planner, title};
+use crate::event::{self, Cause, EventKind};
+use crate::matrix::{self, read_single_step};
+use crate::outcome::{Failure, Outcome};
+use crate::plan::title::title;
+use crate::plan::tree::{Cluster, Step, StepNode, each};
+use crate::plan::{Facts, Planner};
 use crate::run::engine::job::Job;
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
@@ -66,7 +69,7 @@ impl<'a> Requester<'a> {
         let (registry, secrets) = (self.job.registry(), &self.job.run.sink.secrets);
         let node =
             match read_single_step(&request.step, self.cluster, self.config, registry, secrets) {
-                Ok(node) => node,
+                Ok(node) => (self.cluster.table.read_node)(&node),
                 Err(error) => {
                     let messages =
                         Vec::from_iter(error.problems.iter().map(|it| it.message.as_str()));
@@ -168,7 +171,10 @@ impl<'a> Requester<'a> {
             registry: &kitchen.registry,
             facts: &Facts::default(),
         };
-        let obstacles = planner.single_step(self.cluster, node.clone()).obstacles;
+        let obstacles = planner
+            .single_step(self.cluster, node.clone())
+            .released
+            .obstacles;
         obstacles.into_iter().next().map(|obstacle| Failure {
             hints: obstacle.hints,
             ..Failure::new(Cause::Config, obstacle.message)
@@ -207,7 +213,7 @@ impl<'a> Requester<'a> {
             self.job.marks().touch()?;
         }
         // Reports show the child's failure as allowed: the result of its parent decides.
-        let child = allow_failure(node);
+        let child = (self.cluster.table.read_node)(&allow_failure(node.to_released()));
         let outcome = self.faults.track(self.job.node(&child, scope)).await;
         scope
             .cancel
@@ -234,20 +240,20 @@ impl<'a> Requester<'a> {
         self.job.run.sink.secrets.mask(text).into_owned()
     }
 
-    fn mask_failure(&self, failure: &Failure) -> Failure {
-        Failure {
+    fn mask_failure(&self, failure: &Failure) -> event::Failure {
+        event::Failure {
             message: self.mask(&failure.message),
             hints: failure.hints.iter().map(|hint| self.mask(hint)).collect(),
-            ..*failure
+            cause: failure.cause,
+            verdict: failure.verdict,
         }
     }
 }
 
-fn allow_failure(node: &StepNode) -> StepNode {
-    let mut node = node.clone();
+fn allow_failure(mut node: matrix::StepNode) -> matrix::StepNode {
     match &mut node {
-        StepNode::Step(step) => Arc::make_mut(step).options.allow_failure = true,
-        StepNode::Block(block) => Arc::make_mut(block).options.allow_failure = true,
+        matrix::StepNode::Step(step) => Arc::make_mut(step).options.allow_failure = true,
+        matrix::StepNode::Block(block) => Arc::make_mut(block).options.allow_failure = true,
     }
     node
 }

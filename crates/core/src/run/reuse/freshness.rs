@@ -7,9 +7,11 @@ use std::path::PathBuf;
 use banquet_sdk_tools::private;
 use serde::{Deserialize, Serialize};
 
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::{Cluster, StepNode};
-use crate::plan::{Item, Subject};
+use crate::outcome::Failure;
+use crate::plan::Subject;
+use crate::plan::tree::Item;
 use crate::reuse::{FailedRun, Files, Marks, Stage, stages};
 use crate::run::engine::job::Job;
 use crate::state::{ClusterRecord, Format};

@@ -7,8 +7,8 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::process::Collect;
 
-use crate::event::Failure;
 use crate::matrix::TimeLimit;
+use crate::outcome::Failure;
 use crate::reuse::Running;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

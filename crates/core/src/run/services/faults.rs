@@ -3,8 +3,9 @@
 use banquet_sdk::{Discard, ErrorKind, Exec};
 
 use super::health::{check_services, is_service, network_owner};
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::WarningCode;
+use crate::outcome::Failure;
 use crate::plan::Persistence;
 use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;

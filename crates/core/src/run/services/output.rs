@@ -12,7 +12,8 @@ use banquet_sdk_tools::tool::shorten_line;
 
 use super::health::{is_service, learn_secrets, observe_health, service_driver};
 use super::table::ServiceTable;
-use crate::event::{EventKind, Failure};
+use crate::event::EventKind;
+use crate::outcome::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -8,9 +8,10 @@ use banquet_sdk::project_copy::ProjectCopy;
 use banquet_sdk_tools::scratch::Scratch;
 
 use super::health::service_driver;
-use crate::event::{Cause, Failure};
-use crate::matrix::each;
-use crate::plan::{Command, Item};
+use crate::event::Cause;
+use crate::outcome::Failure;
+use crate::plan::Command;
+use crate::plan::tree::{Item, each};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;

@@ -4,11 +4,9 @@ use crate::config::{Map, Node};
 use crate::matrix::Shape;
 use crate::step::*;
 
-pub(crate) struct Concurrent<'a> {
-    pub steps: &'a [StepNode],
-}
+pub(crate) struct Concurrent;
 
-impl DeclareBlock for Concurrent<'_> {
+impl DeclareBlock for Concurrent {
     const FORM: Form = Form {
         meaning: "Runs all steps at the same time. The block ends when all have ended, and fails \
                   if one fails.",
@@ -42,23 +40,20 @@ impl DeclareBlock for Concurrent<'_> {
     }
 }
 
-impl DescribeBlock for Concurrent<'_> {
-    fn main_steps(&self) -> &[StepNode] {
-        self.steps
-    }
-
+impl DescribeBlock for Concurrent {
     fn describe_order(&self) -> String {
         "concurrent".into()
     }
 }
 
 #[async_trait]
-impl ExecuteBlock for Concurrent<'_> {
-    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], _: &Scope) -> Result<(), Failure> {
-        let steps = self.steps.iter().zip(scopes);
-        let steps =
-            Vec::from_iter(steps.map(|(node, scope)| async move { run.node(node, scope).await }));
-        concurrent(run, steps).await
+impl ExecuteBlock for Concurrent {
+    async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
+        let steps = cx.steps.iter().zip(cx.scopes);
+        let steps: Vec<_> = steps
+            .map(|(node, scope)| async move { cx.run.node(node, scope).await })
+            .collect();
+        concurrent(cx.run, steps).await
     }
 }
 

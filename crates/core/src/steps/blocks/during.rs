@@ -8,15 +8,14 @@ use tokio_util::sync::CancellationToken;
 use super::sequence::Sequence;
 use crate::config::{Map, Node};
 use crate::matrix::Shape;
-use crate::plan::title;
+use crate::plan::title::title;
 use crate::step::*;
 
-pub(crate) struct During<'a> {
-    pub beside: &'a [StepNode],
-    pub steps: &'a [StepNode],
+pub(crate) struct During {
+    pub background_count: usize,
 }
 
-impl DeclareBlock for During<'_> {
+impl DeclareBlock for During {
     const FORM: Form = Form {
         meaning: "Runs a step, or a list of steps, while the other steps run, and ends with \
                   them. The block fails if either side fails.",
@@ -62,17 +61,13 @@ impl DeclareBlock for During<'_> {
     }
 }
 
-impl DescribeBlock for During<'_> {
-    fn main_steps(&self) -> &[StepNode] {
-        self.steps
-    }
-
-    fn background(&self) -> Option<&[StepNode]> {
-        Some(self.beside)
+impl DescribeBlock for During {
+    fn background_count(&self) -> Option<usize> {
+        Some(self.background_count)
     }
 
     fn describe_order(&self) -> String {
-        match self.beside.len() {
+        match self.background_count {
             1 => "the first beside the others".into(),
             count => format!("the first {count} beside the others"),
         }
@@ -80,10 +75,11 @@ impl DescribeBlock for During<'_> {
 }
 
 #[async_trait]
-impl ExecuteBlock for During<'_> {
-    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure> {
-        let Self { beside, steps } = *self;
-        let (aside, scopes) = scopes.split_at(beside.len());
+impl ExecuteBlock for During {
+    async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
+        let BlockContext { run, scope, .. } = cx;
+        let (beside, steps) = cx.steps.split_at(self.background_count);
+        let (aside, scopes) = cx.scopes.split_at(beside.len());
         let (enough, started) = (Enough::default(), Instant::now());
         let mut main = scope.clone();
         main.cancel = scope.cancel.child_token();
@@ -121,7 +117,13 @@ impl ExecuteBlock for During<'_> {
                     scope.fault_is_set();
                 }
             }
-            let ended = Sequence { steps }.run(run, &scopes, &main).await;
+            let inner = BlockContext {
+                run,
+                steps,
+                scopes: &scopes,
+                scope: &main,
+            };
+            let ended = Sequence.run(inner).await;
             let mut ended = ended.and_then(|()| {
                 let in_time = sides.iter().try_for_each(Side::was_in_time);
                 in_time.map_err(|it| run.blame_stall(scope, started.elapsed(), it))
@@ -185,10 +187,10 @@ fn sets_fault(step: &Step) -> bool {
 fn is_awaited(node: &StepNode) -> bool {
     match node {
         StepNode::Step(step) => step.form().signals_start,
-        StepNode::Block(block) if block.shape.form().starts_all_at_once() => {
-            block.shape.children().any(is_awaited)
+        StepNode::Block(block) if block.shape.form.starts_all_at_once() => {
+            block.shape.children.iter().any(is_awaited)
         }
-        StepNode::Block(block) => block.shape.children().next().is_some_and(is_awaited),
+        StepNode::Block(block) => block.shape.children.first().is_some_and(is_awaited),
     }
 }
 

@@ -3,6 +3,8 @@
 pub(crate) mod chaos;
 pub(crate) mod concurrent;
 pub(crate) mod during;
+#[cfg(test)]
+pub(crate) mod paced;
 pub(crate) mod rolling;
 pub(crate) mod sequence;
 
@@ -14,4 +16,7 @@ steps! {
     block during::During;
     block sequence::Sequence;
     step chaos::ChaosStep;
+    // The example in CONTRIBUTING.md.
+    #[cfg(test)]
+    block paced::Paced;
 }

@@ -4,11 +4,9 @@ use crate::config::{Map, Node};
 use crate::matrix::Shape;
 use crate::step::*;
 
-pub(crate) struct Sequence<'a> {
-    pub steps: &'a [StepNode],
-}
+pub(crate) struct Sequence;
 
-impl DeclareBlock for Sequence<'_> {
+impl DeclareBlock for Sequence {
     const FORM: Form = Form {
         meaning: "Runs the steps one after another. The block ends at the first failure.",
         example: "- repeat: 3\n  steps:\n  - reboot web1\n  - verify web1",
@@ -30,24 +28,20 @@ impl DeclareBlock for Sequence<'_> {
     }
 }
 
-impl DescribeBlock for Sequence<'_> {
-    fn main_steps(&self) -> &[StepNode] {
-        self.steps
-    }
-
+impl DescribeBlock for Sequence {
     fn describe_order(&self) -> String {
         "one after another".into()
     }
 }
 
 #[async_trait]
-impl ExecuteBlock for Sequence<'_> {
-    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure> {
-        for (node, inner) in self.steps.iter().zip(scopes) {
-            if let Outcome::Failed(failure) = run.node(node, inner).await {
+impl ExecuteBlock for Sequence {
+    async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
+        for (node, inner) in cx.steps.iter().zip(cx.scopes) {
+            if let Outcome::Failed(failure) = cx.run.node(node, inner).await {
                 return Err(failure);
             }
-            if scope.cancel.is_cancelled() {
+            if cx.scope.cancel.is_cancelled() {
                 return Err(Failure::interrupted());
             }
         }

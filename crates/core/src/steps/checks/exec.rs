@@ -1,7 +1,6 @@
 //! `exec`: a command on a member.
 
-use std::collections::BTreeMap;
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Line, Output, Stream};
@@ -125,13 +124,7 @@ impl Execute for Exec {
         let connection = machine.connect().await?;
         let mut line = Host::instance(&context).prepare(&command)?;
         // `start` of a suite is not a check, and runs the same way in a gate.
-        if !machine
-            .instance()
-            .service
-            .start
-            .iter()
-            .any(|it| std::ptr::eq(it, cx.step))
-        {
+        if !cx.is_start_command() {
             line = stop_on_error_in_gate(&line, context.shell(), &context.environment);
         }
         let output = KeptOutput {
@@ -145,7 +138,9 @@ impl Execute for Exec {
         scope.check_scripts()?;
         if status.0 != self.expect.exit_code {
             let message = format!("exit code {}, expected {}", status.0, self.expect.exit_code);
-            let mut failure = mismatch(cx.step, &message).with_verdict(status.is_own_code());
+            let mut failure = mismatch(cx.step, &message)
+                .with_verdict(status.is_own_code())
+                .with_exit_code(Some(status.0));
             failure.hints.extend(
                 first_line::on_machine(context.shell(), &command, &*connection, status).await,
             );

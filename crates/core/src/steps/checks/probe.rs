@@ -11,7 +11,8 @@ use tokio::time::Instant;
 
 use super::heartbeat::Record;
 use crate::event::Sample;
-use crate::matrix::{Action, Cluster};
+use crate::matrix::{self, Action};
+use crate::plan::tree::Cluster;
 use crate::step::clock::micros;
 use crate::step::*;
 use crate::timeline::{Observed, Period, Repetitions};
@@ -204,18 +205,21 @@ impl Execute for ProbeStep {
         let checks = self.list_checks(cx.step, cx.planned_cluster());
         checks
             .first()
-            .map(|step| step.behavior().viewpoint(cx.for_step(step)))
+            .map(|step| step.action.executor().viewpoint(cx.for_step(step)))
             .unwrap_or_default()
     }
 }
 
 impl ProbeStep {
-    fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Arc<Step>> {
+    fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Step> {
+        let Some(cluster) = cluster else {
+            return Vec::new();
+        };
         let Some(command) = self.command.clone() else {
-            let is_earlier = |node: &&StepNode| !node.has(&|it| std::ptr::eq(it, own));
-            return cluster
-                .map(|it| it.lasting_verifies(it.steps.iter().take_while(is_earlier).count()))
-                .unwrap_or_default();
+            let is_own = |step: &Step| Arc::ptr_eq(&step.released, &own.released);
+            let earlier = cluster.steps.iter().take_while(|node| !node.has(&is_own));
+            let verifies = cluster.lasting_verifies(earlier.count());
+            return verifies.into_iter().map(cluster.table.read_step).collect();
         };
         let environment = Default::default();
         let action = match own.suite {
@@ -230,12 +234,12 @@ impl ProbeStep {
                 cwd: None,
             },
         };
-        vec![Arc::new(Step {
+        vec![(cluster.table.read_step)(Arc::new(matrix::Step {
             action,
             options: Default::default(),
             overrides: Arc::default(),
-            ..own.clone()
-        })]
+            ..matrix::Step::clone(own)
+        }))]
     }
 
     async fn repeat(&self, cx: StepContext<'_>, record: &mut Record<'_>) -> Result<(), Failure> {
@@ -288,7 +292,7 @@ impl ProbeStep {
     async fn run_once(
         &self,
         cx: StepContext<'_>,
-        checks: &[Arc<Step>],
+        checks: &[Step],
         limit: Duration,
     ) -> Result<Option<FailedRun>, Failure> {
         let started = Instant::now();
@@ -343,7 +347,11 @@ impl ProbeStep {
             ),
         };
         cx.scope.capture(last.exit_code, &message);
-        last.add_output_to(Failure::new(Cause::Verify, message).with_verdict(!last.is_broken()))
+        last.add_output_to(
+            Failure::new(Cause::Verify, message)
+                .with_verdict(!last.is_broken())
+                .with_exit_code(last.exit_code),
+        )
     }
 }
 

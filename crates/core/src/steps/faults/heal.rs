@@ -1,6 +1,5 @@
 //! `heal`.
 
-use crate::state::Broken;
 use crate::step::*;
 
 pub(crate) struct Heal;
@@ -42,7 +41,7 @@ impl Execute for Heal {
             let named = cx.cluster().choose_groups().await?.concat();
             // With `kitchen step`, it also switches members on.
             let ends_all = cx.faults().is_requested();
-            let is_selected = |fault: &Broken| {
+            let is_selected = |fault: &LedgerEntry| {
                 (ends_all || self.ends_fault(fault.impact()) || cx.faults().is_crash(fault))
                     && (named.is_empty()
                         || named.iter().any(|it| fault.concerns(&it.instance.name)))

@@ -4,7 +4,8 @@ use banquet_sdk::{Power, State, wording};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::plan::{Subject, Task};
+use crate::plan::Subject;
+use crate::plan::tree::Task;
 use crate::state::made_with;
 use crate::step::*;
 
@@ -171,9 +172,9 @@ async fn reboot(machine: &Machine<'_>, state: &mut State, failure: Failure) -> R
 async fn report_retry(machine: &Machine<'_>, remedy: &str, failure: Failure) {
     let event = |place| EventKind::ActionRetried {
         place,
-        action: machine.work.action.kind(),
+        action: machine.work.action.kind,
         remedy: remedy.into(),
-        failure,
+        failure: failure.into(),
     };
     machine.report().send(event).await;
 }

@@ -1,4 +1,4 @@
-//! Runs the fault and the check that CONTRIBUTING.md shows, with a real shell.
+//! Runs the fault, the check and the block that CONTRIBUTING.md shows, with a real shell.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -19,12 +19,13 @@ fn with_file(steps: &str) -> (TestCluster, PathBuf) {
 }
 
 #[test]
-fn contributing_shows_both_whole_examples() {
+fn contributing_shows_the_whole_examples() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../CONTRIBUTING.md");
     let page = std::fs::read_to_string(page).unwrap();
     for example in [
         include_str!("../faults/hide.rs"),
         include_str!("../checks/exists.rs"),
+        include_str!("../blocks/paced.rs"),
     ] {
         assert!(page.contains(&format!("```rs\n{example}```")), "{example}");
     }
@@ -150,4 +151,30 @@ async fn misspelt_expression_in_the_check_fails_a_gate() {
             "{summary:?}"
         );
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn block_runs_with_its_own_keys() {
+    let steps = "{paced: [sleep 1s, sleep 2s], rest: 10s}";
+    assert_planned(steps, "2 one after another, with pauses of 10s");
+    let cluster = TestCluster::new(steps);
+    let summary = cluster.run(cluster.plan(Command::Test)).await;
+    assert_eq!(summary.steps[1].outcome, Outcome::Passed);
+    assert_eq!(summary.steps[1].title, "paced: sleep 1s, sleep 2s");
+    assert_eq!(summary.steps[1].duration.as_secs(), 23);
+}
+
+#[test]
+fn block_keeps_its_keys_if_a_command_leaves_out_steps() {
+    let cluster =
+        TestCluster::new("{paced: [sleep 1s, converge a], rest: 7s}, {paced: [sleep 1s]}");
+    let text = plan::render(&cluster.plan(Command::Converge));
+    assert!(
+        text.contains("pauses of 7s") && text.contains("2.2 converge a"),
+        "{text}"
+    );
+    assert!(
+        text.contains("left out: sleep 1s\n") && !text.contains("pauses of 1s"),
+        "{text}"
+    );
 }

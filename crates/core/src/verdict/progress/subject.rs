@@ -1,7 +1,6 @@
 //! How far one cluster or instance is.
 
-use std::collections::HashMap;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -11,7 +10,7 @@ use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
-use crate::compat::FailureKind;
+use crate::event::wording::is_for_other_reason;
 use crate::matrix::WeakPass;
 use crate::verdict::approval::{self, Approval};
 use crate::verdict::text::doing;
@@ -361,7 +360,7 @@ impl Subject {
                 known.failure.cause = failure.cause;
             }
             // The failure in it was expected, but not for this reason.
-            Some(_) if expects_failure && failure.kind() == FailureKind::OtherReason => {
+            Some(_) if expects_failure && is_for_other_reason(failure) => {
                 self.failures
                     .retain(|failed| !failed.place.step.starts_with(&place.step));
                 self.fail(place, title, failure);

@@ -3,8 +3,8 @@
 
 use super::evidence::{FaultClass, FaultSpan, Observation, Timing, Viewpoint};
 use super::traffic::{Finding, Measurements, find_contact};
-use crate::matrix::{Cluster, StepNode};
 use crate::plan::Persistence;
+use crate::plan::tree::{Cluster, StepNode};
 use crate::timeline::Period;
 
 /// A fault with its index in the evidence.

@@ -3,8 +3,10 @@
 use std::collections::{BTreeSet, HashSet};
 
 use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
-use crate::matrix::{Cluster, Step, StepNode, WarningCode, WeakPass};
-use crate::plan::{CommandFacts, Task, and_more, host_words, title};
+use crate::matrix::{WarningCode, WeakPass};
+use crate::plan::title::title;
+use crate::plan::tree::{Cluster, Step, StepNode, Task};
+use crate::plan::{CommandFacts, and_more, host_words};
 
 /// What common tools print if a name does not resolve.
 const RESOLVER_ERRORS: [&str; 9] = [
@@ -59,7 +61,7 @@ pub(super) fn doubtful_failures(
         }
         if let StepNode::Block(block) = node {
             let unreached = unreached_warning(path, node, &inside);
-            let is_per_member = block.shape.form().has_equal_branches;
+            let is_per_member = block.shape.form.has_equal_branches;
             warnings.extend(
                 unreached.or_else(|| partial_warning(path, &inside).filter(|_| is_per_member)),
             );

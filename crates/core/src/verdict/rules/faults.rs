@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use super::contact::{Contact, IndexedSpan, contact_after, contact_during};
 use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
 use super::traffic::Measurements;
-use crate::matrix::{Cluster, StepNode, WarningCode, WeakPass};
+use crate::matrix::{WarningCode, WeakPass};
+use crate::plan::tree::{Cluster, StepNode};
 use crate::timeline::Entry;
 
 /// A converge that takes fewer microseconds may fall between two requests.
@@ -252,10 +253,9 @@ pub(super) fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usi
     let Some(StepNode::Block(block)) = cluster.node_at(&first[..depth]) else {
         return false;
     };
-    block.shape.form().is_parallel
+    block.shape.form.is_parallel
         && block
             .shape
-            .behavior()
             .background()
             .is_none_or(|it| *a.min(b) <= it.len())
 }

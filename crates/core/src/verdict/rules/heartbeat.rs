@@ -7,8 +7,10 @@ use super::statistics::{Begun, Statistics};
 use super::trouble::{
     ALL_PATTERNS, Circumstances, FLAPPING, Trouble, find_troubles, find_unfinished,
 };
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::Heartbeat;
+use crate::outcome::Failure;
+use crate::outcome::plugins::exit_code_in;
 use crate::timeline::{Period, Unsteady};
 
 /// How long a heartbeat or workload without `max_outage` waits for the service at its end.
@@ -40,12 +42,7 @@ pub fn can_still_pass(beat: &Heartbeat, statistics: &Statistics, stalls: &[Perio
 }
 
 pub(super) fn failure(message: String, verdict: bool) -> Failure {
-    Failure {
-        cause: Cause::Verify,
-        message,
-        hints: Vec::new(),
-        verdict,
-    }
+    Failure::new(Cause::Verify, message).with_verdict(verdict)
 }
 
 /// A demand that was not met.
@@ -123,11 +120,13 @@ pub fn demands(
     let Some(mut miss) = misses.into_iter().min_by_key(|it| !it.is_certain) else {
         return Ok(());
     };
+    let mut exit_code = None;
     if let Some(outage) = statistics.longest(faults) {
+        exit_code = exit_code_in(&outage.error);
         let (lasted, cause) = (format_time(outage.lasted), outage.cause());
         miss.message += &format!("; longest outage {lasted}{cause}: {}", outage.error);
     }
-    let mut failure = failure(miss.message, true);
+    let mut failure = failure(miss.message, true).with_exit_code(exit_code);
     if !is_back && beat.max_outage.is_some() {
         failure = failure.hint("The service was still down when the heartbeat ended.");
     }

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, HashSet};
 use banquet_sdk::Status;
 
 use super::evidence::{Evidence, FaultClass, FaultSpan, Timing};
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::{Cluster, WarningCode, WeakPass};
+use crate::outcome::Failure;
 use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::{Entry, Observed};
 

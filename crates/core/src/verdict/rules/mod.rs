@@ -13,7 +13,7 @@ pub(crate) mod heartbeat;
 mod local_tests;
 pub(crate) mod members;
 pub(crate) mod mutation;
-mod plan;
+pub(crate) mod plan;
 mod promises;
 mod silences;
 pub(crate) mod stalls;
@@ -23,30 +23,24 @@ pub(crate) mod traffic;
 pub(crate) mod trouble;
 pub(crate) mod workload;
 
+pub use crate::compat::door::{Judgement, judge, review_plan};
+pub use crate::event::wording::is_weak_pass;
 pub use evidence::{
     Evidence, Fact, FailureOutput, FaultClass, FaultSpan, Observation, Timing, Viewpoint,
 };
-pub use plan::review_plan;
 
 use super::text::count_of;
-use crate::compat::{FailureKind, GATE_REFUSAL};
-use crate::event::{Cause, Failure};
-use crate::matrix::{StepNode, WarningCode, WeakPass};
-use crate::plan::Task;
+use crate::event::Cause;
+use crate::event::wording::GATE_REFUSAL;
+use crate::matrix::{WarningCode, WeakPass};
+use crate::outcome::{Failure, FailureKind};
+use crate::plan::tree::{StepNode, Task};
 use crate::timeline::Entry;
 
-/// The result of a task whose steps have all passed.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Judgement {
-    /// The weak passes that the observations show, without those that the file accepts.
+/// See [`Judgement`].
+pub(crate) struct Decision {
     pub warnings: Vec<WeakPass>,
-    /// Set if the task fails as a release gate.
     pub failure: Option<Failure>,
-}
-
-/// Decides whether `evidence` backs the pass of `task`. With `gate`, a weak or flaky pass fails.
-pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
-    judge_timeline(task, evidence, &[], gate)
 }
 
 /// As [`judge`], with the measurements for which the released [`Evidence`] has no place.
@@ -55,7 +49,7 @@ pub(crate) fn judge_timeline(
     evidence: &Evidence,
     timeline: &[Entry],
     gate: bool,
-) -> Judgement {
+) -> Decision {
     let facts = evidence.facts.iter().filter(|(step, fact)| match fact {
         Fact::Flaky { .. } => gate,
         Fact::AllowedFailure => evidence.observations.iter().all(is_preparation),
@@ -87,11 +81,11 @@ pub(crate) fn judge_timeline(
         cause: Cause::Verify,
         message: format!("{GATE_REFUSAL} {}", count_of(count, "warning")),
         hints: vec!["Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.".into()],
-        verdict: false,
+        verdict: false, kind: FailureKind::WeakPass, exit_code: None,
     });
     let failure = stalls::explain_warnings(task, evidence, timeline, &warnings, gate).or(failure);
     let failure = failure.map(|it| interference.unwrap_or(it));
-    Judgement { warnings, failure }
+    Decision { warnings, failure }
 }
 
 /// A `wait` or `ready` usually only prepares the real check.
@@ -113,17 +107,12 @@ fn is_unfinished_check(task: &Task, evidence: &Evidence, path: &[usize]) -> bool
             .cluster
             .as_ref()
             .and_then(|it| it.node_at(&path[..*length]));
-        matches!(node, Some(StepNode::Block(block)) if block.shape.behavior().background().is_some())
+        matches!(node, Some(StepNode::Block(block)) if block.shape.background().is_some())
     };
     let block = &path[..(1..path.len()).rfind(is_during).unwrap_or(path.len())];
     !evidence.observations.iter().any(|it| {
         it.step == path || (may_be_job && it.step.starts_with(block) && !is_preparation(it))
     })
-}
-
-/// Whether all steps passed, and only the gate failed the task.
-pub fn is_weak_pass(failure: &Failure) -> bool {
-    failure.kind() == FailureKind::WeakPass
 }
 
 fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {

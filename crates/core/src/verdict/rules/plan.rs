@@ -4,8 +4,9 @@ use std::collections::HashSet;
 
 use indexmap::IndexSet;
 
-use crate::matrix::{Cluster, Matrix, Omission, StepNode, WarningCode, WeakPass};
-use crate::plan::{Command, Gap, Item, Subject, Task};
+use crate::matrix::{Matrix, Omission, WarningCode, WeakPass};
+use crate::plan::tree::{Cluster, Item, StepNode, Task};
+use crate::plan::{Command, Gap};
 
 /// The weak passes of `task` that need no observation, without those that the file accepts.
 pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPass> {
@@ -15,7 +16,7 @@ pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPa
     let mut warnings: Vec<_> = missing_driver(task).into_iter().collect();
     warnings.extend(task.gaps.iter().map(warning_for_gap));
     warnings.extend(step_warnings(task));
-    if let (Subject::Cluster(cluster), Command::Test) = (&task.subject, command) {
+    if let (Some(cluster), Command::Test) = (task.whole_cluster(), command) {
         let omissions = matrix
             .omissions
             .get(&cluster.name)

@@ -7,10 +7,10 @@ use banquet_sdk::wording;
 
 use super::evidence::{Evidence, FaultSpan, Timing};
 use super::faults::run_side_by_side;
-use crate::compat::{FailureKind, STALLED};
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
 use crate::matrix::{WarningCode, WeakPass};
-use crate::plan::Task;
+use crate::outcome::{Failure, FailureKind};
+use crate::plan::tree::Task;
 use crate::timeline::{Entry, Observed, Period};
 
 /// A machine that is only busy wakes a sleeping task much sooner.
@@ -69,15 +69,12 @@ pub fn hit_a_fault(stalls: &[Period], evidence: &Evidence) -> bool {
 
 /// The failure of a step that cannot have a result.
 pub fn undecided(message: &str, stalled: u64) -> Failure {
-    Failure {
-        cause: Cause::Timeout,
-        message: format!(
-            "{STALLED} {}, so this proves nothing: {message}",
-            format_time(stalled)
-        ),
-        hints: vec!["The workstation was frozen or overloaded. Run the test again.".into()],
-        verdict: false,
-    }
+    let length = format_time(stalled);
+    let message =
+        format!("the kitchen itself stood still for {length}, so this proves nothing: {message}");
+    Failure::new(Cause::Timeout, message)
+        .with_kind(FailureKind::Stalled)
+        .hint("The workstation was frozen or overloaded. Run the test again.")
 }
 
 /// Attributes a failure of the user's system to stalls of this length, unless it is 0.
@@ -86,7 +83,7 @@ pub fn blame(failure: Failure, stalled: u64) -> Failure {
         failure.cause,
         Cause::Verify | Cause::Converge | Cause::Timeout
     );
-    if stalled == 0 || !can_be_blamed || failure.kind() == FailureKind::Stalled {
+    if stalled == 0 || !can_be_blamed || failure.kind == FailureKind::Stalled {
         return failure;
     }
     let mut blamed = undecided(&failure.message, stalled);

@@ -4,7 +4,7 @@
 use banquet_core::matrix::actions::Form;
 use regex::Regex;
 
-use super::{File, files, root};
+use super::{File, files, root, uses};
 
 const LAYERS: [&str; 4] = ["plan", "run", "verdict", "reuse"];
 
@@ -33,7 +33,7 @@ impl Rules {
         let plugins = root().join("plugins").read_dir().unwrap();
         let plugins = plugins.map(|it| it.unwrap().file_name().into_string().unwrap());
         let words = Vec::from_iter(plugins.chain(Form::all().map(|it| it.word.into()))).join("|");
-        let name = format!(r#"("({words}|{MORE_PLUGINS})"|compat::[A-Z_]+)"#);
+        let name = format!(r#"("({words}|{MORE_PLUGINS})"|phases::[A-Z_]+)"#);
         let patterns = [
             format!(r"\b({KINDS})::([A-Z][a-z]\w*|\*)"),
             format!(r"(==|!=|\s\||matches!\([^;]*?,)\s*[&*]?(Some\()?{name}"),
@@ -100,7 +100,7 @@ fn rules_find_each_way_to_know_one() {
     for code in [
         "matches!(step.action, Action::Wait { .. })",
         "crate::state::Damage::*",
-        "*action == compat::DESTROY",
+        "*action == phases::GOSSIP",
         r#"form.word == "heartbeat""#,
         r#"match word { "kill" => {} }"#,
         r#"["verify", "run"].contains(&word)"#,
@@ -135,4 +135,29 @@ fn verdict_reads_no_command_text() {
     for file in files {
         assert_ne!(file.module[0], "verdict", "{}", file.module.join("/"));
     }
+}
+
+/// This also finds an item of `compat` that is imported by its released path, such as `plan::title`.
+#[test]
+fn layers_do_not_use_compat() {
+    let files = files(&root().join("crates/core/src"));
+    let mut users = Vec::new();
+    for (file, used) in uses(&files) {
+        if used
+            .iter()
+            .any(|module| module.starts_with(&["compat".into()]))
+        {
+            users.push(file.join("/"));
+        }
+    }
+    assert!(users.contains(&"session".into()), "{users:?}");
+    users.retain(|file| {
+        ["plan", "run", "verdict"]
+            .iter()
+            .any(|layer| file.starts_with(layer))
+    });
+    assert!(
+        users.is_empty(),
+        "Use the types of `plan::tree` in {users:?}"
+    );
 }

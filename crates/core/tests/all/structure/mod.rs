@@ -266,7 +266,11 @@ fn folders_use_what_their_row_has() {
                 assert_eq!(file.module.len(), 1, "{source}/{room} has no row");
                 continue;
             };
-            for (_, path) in &file.uses {
+            for (is_public, path) in &file.uses {
+                // Released items keep their paths. `layers` checks that they are only handed on.
+                if *is_public && path.get(1).is_some_and(|name| name == "compat") {
+                    continue;
+                }
                 // `crate::TEST_KITCHEN` is no room.
                 if let [first, used, ..] = path.as_slice()
                     && first == "crate"
@@ -302,6 +306,12 @@ fn parts_of_the_server_do_not_use_each_other_in_a_circle() {
     }
 }
 
+/// A step and a fault hold an object whose methods take the task or the job that has them.
+const TRAIT_OBJECTS: [(&str, &str); 2] = [
+    ("plan/tree/node", "plan/api/describe"),
+    ("run/fault/entry", "run/api/traits"),
+];
+
 #[test]
 fn no_files_use_each_other_in_a_circle() {
     let places =
@@ -311,7 +321,10 @@ fn no_files_use_each_other_in_a_circle() {
     let (mut imports, mut circles) = (0, Vec::new());
     for source in sources.filter(|it| it.is_dir()) {
         let files = files(&source);
-        let uses = uses(&files);
+        let mut uses = uses(&files);
+        for (file, used) in &mut uses {
+            used.retain(|module| !TRAIT_OBJECTS.contains(&(&file.join("/"), &module.join("/"))));
+        }
         imports += uses.values().map(BTreeSet::len).sum::<usize>();
         let source = source.strip_prefix(root()).unwrap().display();
         for (file, used) in &uses {

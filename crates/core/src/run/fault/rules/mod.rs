@@ -10,7 +10,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use banquet_sdk::{Delay, Filter};
 
 use super::link_effect::{LinkEffect, PeerSet};
-use crate::state::Broken;
+use crate::run::fault::entry::LedgerEntry;
 use network::Effects;
 pub(super) use network::{Host, Network, Presence, Rules};
 
@@ -29,7 +29,7 @@ type SidedFilter = (Filter, Option<(usize, usize)>);
 
 impl Network<'_> {
     /// The rules that `faults` give to `instance`.
-    pub fn rules_of(&self, instance: &str, faults: &[Broken]) -> Rules {
+    pub fn rules_of(&self, instance: &str, faults: &[LedgerEntry]) -> Rules {
         let mut rules = Rules::default();
         let Some(own) = self.hosts.iter().position(|it| it.name == instance) else {
             return rules;
@@ -121,13 +121,13 @@ impl Network<'_> {
 }
 
 /// Whether `fault` needs the addresses of `instance`.
-pub(super) fn involves(fault: &Broken, instance: &str) -> bool {
+pub(super) fn involves(fault: &LedgerEntry, instance: &str) -> bool {
     fault
         .link_effect()
         .is_some_and(|it| it.peers == PeerSet::All || fault.concerns(instance))
 }
 
-fn list_effects(faults: &[Broken]) -> Vec<(LinkEffect, &Broken)> {
+fn list_effects(faults: &[LedgerEntry]) -> Vec<(LinkEffect, &LedgerEntry)> {
     faults
         .iter()
         .filter_map(|it| Some((it.link_effect()?, it)))
@@ -136,7 +136,7 @@ fn list_effects(faults: &[Broken]) -> Vec<(LinkEffect, &Broken)> {
 
 /// The filter of one fault on `instance` for an address of `peer`.
 fn peer_filter(
-    (effect, fault): &(LinkEffect, &Broken),
+    (effect, fault): &(LinkEffect, &LedgerEntry),
     instance: &str,
     peer: &str,
     address: IpAddr,
@@ -211,21 +211,21 @@ mod tests {
     use crate::run::fault::address_book::Addresses;
     use crate::state::Damage;
 
-    fn wanted(instance: &str, faults: &[Broken]) -> Wanted {
+    fn wanted(instance: &str, faults: &[LedgerEntry]) -> Wanted {
         let mut effects = list_effects(faults);
         effects.retain(|it| it.1.concerns(instance));
         combine_effects(instance, &effects)
     }
 
-    fn broken(what: Damage, groups: &[&[&str]]) -> Broken {
+    fn broken(what: Damage, groups: &[&[&str]]) -> LedgerEntry {
         let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();
-        Broken {
+        crate::compat::stored::read_fault(crate::state::Broken {
             id: 1,
             step: String::new(),
             what,
             groups: groups.iter().map(group).collect(),
             since: jiff::Timestamp::UNIX_EPOCH,
-        }
+        })
     }
 
     #[test]

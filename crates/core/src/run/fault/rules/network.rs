@@ -8,10 +8,10 @@ use banquet_sdk::link_control::{Mac, PeerRule};
 use banquet_sdk::{Error, Links};
 
 use crate::run::fault::address_book::Addresses;
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::LinkEffect;
-use crate::state::Broken;
 
-pub(super) type Effects<'a> = [(LinkEffect, &'a Broken)];
+pub(super) type Effects<'a> = [(LinkEffect, &'a LedgerEntry)];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::run::fault) enum Presence {

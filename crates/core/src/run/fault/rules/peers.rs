@@ -11,8 +11,8 @@ use banquet_sdk::link_control::{Effect, Mac, PeerRule};
 use banquet_sdk::{Delay, Error, Filter};
 
 use super::network::{Effects, Network, Presence, Rules};
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::{LinkEffect, PeerSet};
-use crate::state::Broken;
 
 impl Network<'_> {
     /// Whether peer rules replace the part that `effect` has in the `Links` of its member `own`.
@@ -186,7 +186,7 @@ impl Network<'_> {
     }
 
     /// Whether a fault acts on the packets that one host sends to another.
-    fn hits(&self, (effect, fault): &(LinkEffect, &Broken), from: usize, to: usize) -> bool {
+    fn hits(&self, (effect, fault): &(LinkEffect, &LedgerEntry), from: usize, to: usize) -> bool {
         let [from, to] = [from, to].map(|host| {
             let name = self.hosts[host].name;
             fault

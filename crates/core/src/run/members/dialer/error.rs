@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Error, ErrorKind};
 
-use crate::event::Failure;
+use crate::outcome::Failure;
 
 /// Why there is no stream to the member's port.
 #[derive(Debug)]

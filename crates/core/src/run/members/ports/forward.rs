@@ -21,7 +21,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::run::members::dialer::DialError;
 use crate::run::mutex::locked;
 

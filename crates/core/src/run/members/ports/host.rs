@@ -10,7 +10,8 @@ use banquet_sdk_tools::tasks::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::forward::Forward;
-use crate::event::{Cause, Failure};
+use crate::event::Cause;
+use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::services::project_copy::{find_copy, is_cleanup};
 

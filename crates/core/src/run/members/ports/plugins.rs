@@ -13,12 +13,12 @@ use crate::run::members::rewriting::Rewriting;
 
 /// The provisioner or verifier of `work`, if it runs on the workstation.
 pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<LocalCommand<'a>> {
-    let kind = work.action.form().user_code()?;
+    let kind = work.action.form.user_code()?;
     let plugin = work.instance.plugin(kind);
 
     let mut command = LocalCommand {
         own: Some(&work.instance),
-        accepts_requests: work.action.form().accepts_requests,
+        accepts_requests: work.action.form.accepts_requests,
         ..LocalCommand::default()
     };
     match job.registry().placement(kind, plugin) {

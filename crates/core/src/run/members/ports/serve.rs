@@ -9,7 +9,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::forward::Upstream;
-use crate::event::Failure;
+use crate::outcome::Failure;
 use crate::plan::MemberPort;
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::DialError;

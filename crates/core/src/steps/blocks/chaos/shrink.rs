@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::schedule::{Strike, schedule};
-use crate::matrix::{Action, each};
+use crate::matrix::{Action, Step, StepNode, each};
 use crate::plan::{Item, Task};
-use crate::step::*;
+
 use crate::steps::faults::step::{format_exactly, format_keys};
 
 /// One fault in the schedule of a `chaos` step.

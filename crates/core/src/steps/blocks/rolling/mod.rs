@@ -7,14 +7,13 @@ use crate::config::{Map, Node};
 use crate::matrix::Rollout;
 use crate::step::*;
 
-pub(crate) struct Rolling<'a> {
-    pub turns: &'a [StepNode],
-    /// The steps that undo each turn, the last one first.
-    pub back: &'a [StepNode],
-    pub rules: &'a Rollout,
+pub(crate) struct Rolling {
+    /// The number of children that undo a turn. They follow the turns, the last one first.
+    pub back_count: usize,
+    pub rules: Rollout,
 }
 
-impl DeclareBlock for Rolling<'_> {
+impl DeclareBlock for Rolling {
     const FORM: Form = Form {
         meaning: "Runs the step for one member after another, and waits for each member before \
                   the next. The block ends at the first failure. Every other key belongs to the \
@@ -34,9 +33,9 @@ impl DeclareBlock for Rolling<'_> {
     }
 }
 
-impl DescribeBlock for Rolling<'_> {
-    fn main_steps(&self) -> &[StepNode] {
-        self.turns
+impl DescribeBlock for Rolling {
+    fn fallback_count(&self) -> usize {
+        self.back_count
     }
 
     fn describe_order(&self) -> String {
@@ -54,9 +53,10 @@ impl DescribeBlock for Rolling<'_> {
 }
 
 #[async_trait]
-impl ExecuteBlock for Rolling<'_> {
-    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], _: &Scope) -> Result<(), Failure> {
-        turns::rolling(run, self.turns, self.back, self.rules, scopes).await
+impl ExecuteBlock for Rolling {
+    async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
+        let (turns, back) = cx.steps.split_at(cx.steps.len() - self.back_count);
+        turns::rolling(cx.run, turns, back, &self.rules, cx.scopes).await
     }
 }
 

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::Mutex;
 
 use crate::matrix::{Rollout, Window};
-use crate::plan::title;
+use crate::plan::title::title;
 use crate::step::*;
 
 /// The clock is read again and again, because it may be set, or the workstation may sleep.

@@ -265,7 +265,7 @@ impl Waiter<'_> {
                 self.cx
                     .scope
                     .capture(seen.exit_code, &(seen.output + &seen.text));
-                Err(failure)
+                Err(failure.with_exit_code(seen.exit_code))
             }
             (result, _) => result,
         }

@@ -7,8 +7,7 @@ use std::time::Duration;
 use banquet_macros::async_trait;
 use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, wording};
 use banquet_sdk_tools::shell::unlisted;
-use banquet_sdk_tools::tasks;
-use banquet_sdk_tools::{Owner, cleanup};
+use banquet_sdk_tools::{Owner, cleanup, tasks};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -145,6 +144,7 @@ pub(super) async fn run(
         code => Err(Failure::new(
             Cause::Verify,
             format!("the workload ended with exit code {code}"),
-        )),
+        )
+        .with_exit_code(Some(code))),
     }
 }

@@ -1,9 +1,43 @@
-//! How errors of plugins, of the state and of names become failures.
+//! A failure, and how errors of plugins, of the state and of names become one.
 
 use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
 
-use crate::event::{Cause, Failure};
+use super::plugins::exit_code_in;
+use crate::event::{self, Cause};
 use crate::matrix::{Kind, Step};
+
+/// An [`event::Failure`] with the facts for which that has no field.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Failure {
+    pub cause: Cause,
+    pub kind: FailureKind,
+    pub message: String,
+    pub hints: Vec<String>,
+    /// Whether it is the answer that the step asks for. Only this satisfies `expect_failure`.
+    pub verdict: bool,
+    /// That of the command that has failed.
+    pub exit_code: Option<i32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FailureKind {
+    Ordinary,
+    /// All steps have passed, and only the gate has failed.
+    WeakPass,
+    /// A stall of the kitchen can explain it.
+    Stalled,
+}
+
+impl From<Failure> for event::Failure {
+    fn from(failure: Failure) -> Self {
+        Self {
+            cause: failure.cause,
+            message: failure.message,
+            hints: failure.hints,
+            verdict: failure.verdict,
+        }
+    }
+}
 
 impl Failure {
     pub(crate) fn new(cause: Cause, message: impl Into<String>) -> Self {
@@ -12,6 +46,8 @@ impl Failure {
             message: wording::without_os_codes(&message.into()).into_owned(),
             hints: Vec::new(),
             verdict: false,
+            kind: FailureKind::Ordinary,
+            exit_code: None,
         }
     }
 
@@ -22,6 +58,14 @@ impl Failure {
 
     pub(crate) fn with_verdict(self, verdict: bool) -> Self {
         Self { verdict, ..self }
+    }
+
+    pub(crate) fn with_kind(self, kind: FailureKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    pub(crate) fn with_exit_code(self, exit_code: Option<i32>) -> Self {
+        Self { exit_code, ..self }
     }
 
     pub(crate) fn interrupted() -> Self {
@@ -48,6 +92,8 @@ impl Failure {
             .map(|left| format!("Until the instance is destroyed, this may remain: {left}."));
         Self {
             cause,
+            kind: FailureKind::Ordinary,
+            exit_code: error.exit_code.or_else(|| exit_code_in(&error.message)),
             message: error.message,
             hints: error.hints.into_iter().chain(left).collect(),
             verdict: false,
@@ -150,6 +196,24 @@ impl From<std::io::Error> for Failure {
         banquet_sdk::Error::from(error).into()
     }
 }
+
+/// The released conversions to the failure of an event.
+macro_rules! released_conversions {
+    ($($error:ty),*) => {
+        $(impl From<$error> for event::Failure {
+            fn from(error: $error) -> Self {
+                Failure::from(error).into()
+            }
+        })*
+    };
+}
+
+released_conversions!(
+    crate::state::Error,
+    crate::registry::Unknown,
+    Error,
+    std::io::Error
+);
 
 #[cfg(test)]
 mod tests {

@@ -1,0 +1,183 @@
+//! Lists and applies the changes of `--mutate`. They edit a released task, as any caller can.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::Power;
+
+use crate::matrix::actions::Form;
+use crate::matrix::{Action, Cluster, Fault, Instance, Step, StepNode};
+use crate::plan::{DestroyPolicy, Item, Mutation, Subject, Task};
+use crate::registry::Registry;
+
+impl Mutation {
+    /// The mutations of a whole `test`, without those that the file exempts with `mutate: false`.
+    pub fn list(task: &Task) -> Vec<Self> {
+        let is_eligible = |member: &Instance| !member.service.is_exempt_from_mutation;
+        let cluster = match &task.subject {
+            Subject::Cluster(cluster) => cluster,
+            Subject::Instance(instance) if is_eligible(instance) && instance.provisioner.named => {
+                return vec![Self::SkipConverge {
+                    suite: instance.suite.clone(),
+                    step: Vec::new(),
+                }];
+            }
+            Subject::Instance(_) => return Vec::new(),
+        };
+        let mut mutations = Vec::new();
+        cluster.visit_nodes(&mut |path, node| {
+            let is_exempt = (1..=path.len())
+                .filter_map(|end| cluster.node_at(&path[..end]))
+                .any(|it| it.options().is_exempt_from_mutation);
+            if let StepNode::Step(step) = node
+                && step.form().provisions
+                && !(is_exempt || step.checks() || step.options.expect_failure)
+                && let Some(member) = step.suite.as_ref().and_then(|suite| cluster.member(suite))
+                && is_eligible(member)
+                && member.for_step(step).provisioner.named
+            {
+                mutations.push(Self::SkipConverge {
+                    suite: member.suite.clone(),
+                    step: path.to_vec(),
+                });
+            }
+        });
+        for member in cluster.members.iter().filter(|it| is_eligible(it)) {
+            let before_step = first_check_after_setup(cluster, &member.suite);
+            mutations.push(Self::SwitchOff {
+                suite: member.suite.clone(),
+                before_step,
+            });
+        }
+        mutations
+    }
+
+    /// The changed test, which always destroys its machines.
+    ///
+    /// # Errors
+    /// The driver cannot switch the member off.
+    pub fn apply(&self, task: &Task, registry: &Registry) -> Result<Task, String> {
+        let mut task = task.clone();
+        (task.cleanup, task.reuse) = (Some(DestroyPolicy::Always), false);
+        match self {
+            Self::SkipConverge { step, .. } => {
+                task.items.retain(
+                    |item| !matches!(item, Item::All { action, .. } if action.form().provisions),
+                );
+                for item in &mut task.items {
+                    if let Item::Step { number, node } = item
+                        && step.first() == Some(number)
+                    {
+                        *node = without_step(node, &step[1..]);
+                    }
+                }
+            }
+            Self::SwitchOff { suite, before_step } => {
+                let node = switch_off_step(&task, suite, registry)?;
+                let is_later = |item: &Item| matches!(item, Item::Step { number, .. } if number >= before_step);
+                let index = task
+                    .items
+                    .iter()
+                    .position(is_later)
+                    .unwrap_or(task.items.len());
+                task.items.insert(
+                    index,
+                    Item::Step {
+                        number: *before_step,
+                        node,
+                    },
+                );
+            }
+        }
+        Ok(task)
+    }
+}
+
+/// The first numbered step with a check after the member's first converge, or after its creation.
+fn first_check_after_setup(cluster: &Cluster, suite: &str) -> usize {
+    let position = |is_wanted: fn(&Form) -> bool| {
+        let is_it = |step: &Step| step.is_on(suite) && is_wanted(step.form());
+        cluster.steps.iter().position(|node| node.has(&is_it))
+    };
+    let start = position(|it| it.provisions)
+        .or_else(|| position(|it| it.adds_member))
+        .map_or(0, |index| index + 1);
+    let check = cluster.steps[start..].iter().position(StepNode::checks);
+    check.map_or(cluster.steps.len(), |offset| start + offset) + 1
+}
+
+fn switch_off_step(task: &Task, suite: &str, registry: &Registry) -> Result<StepNode, String> {
+    let member = task.subject.members().iter().find(|it| it.suite == suite);
+    let name = member.map_or("", |it| &it.driver.name);
+    let supported = registry
+        .driver(name)
+        .map(|it| it.capabilities().power)
+        .unwrap_or_default();
+    let power = [Power::Kill, Power::Stop]
+        .into_iter()
+        .find(|it| supported.contains(it));
+    let fault = Fault::Power(power.ok_or(format!("driver {name} cannot switch machines off"))?);
+    let text = format!("{} {suite}", fault.word());
+    Ok(StepNode::Step(Arc::new(Step {
+        suite: None,
+        groups: vec![vec![suite.into()]],
+        ..Step::new(text, fault.into_action(None), suite)
+    })))
+}
+
+/// Replaces the step at `path` below `node` by one that does nothing, so that all numbers stay.
+fn without_step(node: &StepNode, path: &[usize]) -> StepNode {
+    let (StepNode::Block(block), [number, rest @ ..]) = (node, path) else {
+        let nothing = Step::new("converge left out", Action::Sleep(Duration::ZERO), "");
+        return StepNode::Step(Arc::new(Step {
+            suite: None,
+            ..nothing
+        }));
+    };
+    let mut position = 0;
+    block.map_children(|child| {
+        position += 1;
+        if position == *number {
+            without_step(child, rest)
+        } else {
+            child.clone()
+        }
+    })
+}
+
+impl Task {
+    /// The same work on machines whose names end with `suffix`, so that it can run beside this task.
+    #[must_use]
+    pub fn with_name_suffix(&self, suffix: &str) -> Self {
+        let rename = |instance: &Arc<Instance>| {
+            Arc::new(Instance {
+                name: format!("{}{suffix}", instance.name),
+                cluster: instance
+                    .cluster
+                    .as_ref()
+                    .map(|name| format!("{name}{suffix}")),
+                ..Instance::clone(instance)
+            })
+        };
+        let mut task = self.clone();
+        task.cluster = self.cluster.as_ref().map(|cluster| {
+            Arc::new(Cluster {
+                name: format!("{}{suffix}", cluster.name),
+                members: cluster.members.iter().map(rename).collect(),
+                ..Cluster::clone(cluster)
+            })
+        });
+        task.subject = match (&self.subject, &task.cluster) {
+            (Subject::Instance(instance), _) => Subject::Instance(rename(instance)),
+            (Subject::Cluster(original), renamed) => {
+                Subject::Cluster(renamed.as_ref().unwrap_or(original).clone())
+            }
+        };
+        for item in &mut task.items {
+            if let Item::Gossip(members) | Item::All { members, .. } = item {
+                *members = members.iter().map(rename).collect();
+            }
+        }
+        task
+    }
+}

@@ -1,0 +1,32 @@
+//! How a piece of work has ended. The released `Outcome` and `Failure` of events are made from these.
+
+mod failure;
+pub(crate) mod plugins;
+
+pub(crate) use failure::{Failure, FailureKind};
+
+use crate::event;
+
+/// See [`event::Outcome`].
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Outcome {
+    Passed,
+    Partly(Vec<String>),
+    Reused(jiff::Timestamp),
+    Allowed(Failure),
+    Failed(Failure),
+    Skipped(String),
+}
+
+impl From<Outcome> for event::Outcome {
+    fn from(outcome: Outcome) -> Self {
+        match outcome {
+            Outcome::Passed => Self::Passed,
+            Outcome::Partly(left_out) => Self::Partly(left_out),
+            Outcome::Reused(since) => Self::Reused(since),
+            Outcome::Allowed(failure) => Self::Allowed(failure.into()),
+            Outcome::Failed(failure) => Self::Failed(failure.into()),
+            Outcome::Skipped(reason) => Self::Skipped(reason),
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! A fault in the ledger. It is read once from its stored form, which it dereferences to.
+
+use std::borrow::Borrow;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use super::link_effect::LinkEffect;
+use crate::run::api::traits::Fault;
+use crate::state::{Broken, Impact};
+
+pub(crate) type ReadFault = fn(Broken) -> LedgerEntry;
+
+#[derive(Clone)]
+pub(crate) struct LedgerEntry {
+    pub stored: Broken,
+    /// Has as much of the original value as `undo` needs.
+    pub fault: Arc<dyn Fault>,
+    pub tag: String,
+}
+
+impl Deref for LedgerEntry {
+    type Target = Broken;
+
+    fn deref(&self) -> &Broken {
+        &self.stored
+    }
+}
+
+impl Borrow<Broken> for LedgerEntry {
+    fn borrow(&self) -> &Broken {
+        &self.stored
+    }
+}
+
+impl LedgerEntry {
+    pub fn impact(&self) -> Impact {
+        self.fault.impact()
+    }
+
+    pub fn link_effect(&self) -> Option<LinkEffect> {
+        self.fault.link_effect()
+    }
+}
