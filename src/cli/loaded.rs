@@ -289,6 +289,7 @@ pub fn working_directory() -> Result<PathBuf, CliError> {
 pub fn options(common: &Common) -> Result<SessionOptions, CliError> {
     let root = working_directory()?;
     let (level, warning) = common.level();
+    super::trace::set_level(level);
     if let Some(warning) = warning {
         mask::note(&format!("-----> {warning}"));
     }

@@ -42,7 +42,6 @@ use crate::report::ci::Server;
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     terminal::streams::prepare();
     completion::answer(Arguments::command);
-    trace::start();
     call(arguments).into()
 }
 
@@ -50,6 +49,7 @@ pub use banquet_sdk_tools::os::terminal::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
+    trace::set_level(crate::report::Level::Info);
     let arguments = match parse(arguments.into_iter().collect()) {
         Ok(arguments) => arguments,
         Err(error) => {

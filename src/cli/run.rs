@@ -9,7 +9,7 @@ use banquet_core::Session;
 use banquet_core::config::Report as Settings;
 use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{self, Command, Plan};
-use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
+use banquet_core::record::{Inbox, Keep, Runs, StepWords, StopRequest};
 use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary};
 use banquet_core::state::unique_id;
 use banquet_sdk::names::RunId;
@@ -230,8 +230,13 @@ impl Run {
     pub fn execute(mut self, session: &Session) -> Result<(Exit, Vec<SubjectSummary>), CliError> {
         self.record_provenance(session);
         let runtime = runtime()?;
-        let (inbox, compose) = (self.inbox(), compose_screen(&self.plan, session));
-        let is_gate = self.options.gate;
+        let inbox = self.inbox();
+        let details = show::RunDetails {
+            compose: compose_screen(&self.plan, session),
+            is_gate: self.options.gate,
+            folds_steps: self.folds_steps,
+            words: StepWords::of(&self.plan),
+        };
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);
         if let Some(inbox) = inbox {
@@ -240,9 +245,7 @@ impl Run {
         }
         let renderer = show::show(
             self.report,
-            compose,
-            is_gate,
-            self.folds_steps,
+            details,
             self.out,
             runtime.handle().clone(),
             events,

@@ -15,6 +15,7 @@ mod folded;
 mod format;
 pub(crate) mod history;
 pub(crate) mod html;
+pub(crate) mod judge;
 pub(crate) mod junit;
 mod line;
 mod links;
@@ -42,10 +43,9 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-pub use banquet_core::record;
-use banquet_core::record::{Keep, Runs, Writer};
+use banquet_core::record::{Keep, Runs, StepWords, Writer};
 use banquet_core::run::{Cause, Event, EventKind};
-pub use banquet_core::verdict;
+pub use banquet_core::{record, verdict};
 use blocks::Blocks;
 pub use ending::SHORT;
 use folded::{Folded, Shown};
@@ -127,6 +127,7 @@ pub struct Report {
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
     pub has_separate_streams: bool,
     pub(crate) is_gate: bool,
+    pub(crate) words: StepWords,
     screen: Screen,
     pub(crate) compose: Option<compose::ComposeScreen>,
     /// Set if the live view shows one row for each step of a cluster.
@@ -168,6 +169,7 @@ impl Report {
             options: options.clone(),
             has_separate_streams: false,
             is_gate: false,
+            words: StepWords::default(),
             screen: match options.style {
                 Style::Lines => Screen::Lines,
                 Style::Blocks => Screen::Blocks(Blocks::new(options.ci.server)),
@@ -205,8 +207,10 @@ impl Report {
         self.record(event);
         if let Screen::Json = self.screen {
             let reported = match self.options.ci.server {
-                ci::Server::None => record::line(event, &mut self.out),
-                _ => record::line(event, &mut ci::Guard::new(&mut self.out, ci::Content::Json)),
+                ci::Server::None => self.words.write_line(event, &mut self.out),
+                _ => self
+                    .words
+                    .write_line(event, &mut ci::Guard::new(&mut self.out, ci::Content::Json)),
             };
             self.heard(reported);
         }
@@ -358,7 +362,7 @@ impl Report {
             (&event.kind, &self.options.runs)
         {
             match runs.begin(run, version, event.at, keep) {
-                Ok(writer) => self.record = Some(writer),
+                Ok(writer) => self.record.insert(writer).words = self.words.clone(),
                 Err(error) => no_record(&mut self.err, &error),
             }
         }
@@ -383,8 +387,8 @@ impl Report {
     fn write_files(&mut self, verdict: Verdict) {
         let mut reported = None;
         if let Some(record) = &mut self.record {
-            let json = serde_json::to_vec(&verdict).map_err(io::Error::from);
-            if let Err(error) = json.and_then(|json| record.verdict(&json)) {
+            let json = verdict.to_json(&self.words, false);
+            if let Err(error) = json.and_then(|json| record.verdict(json.as_bytes())) {
                 no_record(&mut self.err, &error);
             }
             if !self.options.files.is_empty() {
@@ -398,6 +402,7 @@ impl Report {
         let mut reported = reported.unwrap_or_else(|| {
             Replay::without_record(verdict, self.progress.clone(), &self.options.program)
         });
+        reported.words = std::mem::take(&mut self.words);
         for (format, path) in std::mem::take(&mut self.options.files) {
             reported.link_from(format, Some(&path));
             let written = reported

@@ -365,7 +365,8 @@ pub struct RunDetail {
     #[serde(flatten)]
     pub summary: RunSummary,
     /// As `kitchen report --format json`, up to now. None without a record.
-    pub verdict: Option<Verdict>,
+    #[schemars(with = "Option<Verdict>")]
+    pub verdict: Option<serde_json::Value>,
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

@@ -28,7 +28,9 @@ pub mod snapshots;
 pub mod state;
 mod step;
 mod steps;
-mod timeline;
+// Shared with the reports. Other programs read the file.
+#[doc(hidden)]
+pub mod timeline;
 pub mod verdict;
 
 pub use banquet_erb::Environment;

@@ -60,6 +60,8 @@ pub mod systemd;
 pub mod tasks;
 pub mod text;
 pub mod tool;
+#[doc(hidden)]
+pub mod trace;
 pub mod versioned;
 pub mod weaker;
 

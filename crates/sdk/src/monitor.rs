@@ -58,6 +58,10 @@ pub struct Reading {
     pub restarts: u64,
     /// Whether its settings allow it to end, or it is a job that has done its work.
     pub may_exit: bool,
+    /// Whether `may_exit` is set only because nothing says that it must keep running.
+    pub is_presumed_job: bool,
+    /// Whether it has booted an init system. The kitchen then asks systemd for failed units, by the transport.
+    pub has_init: bool,
     /// Its addresses in all networks, without loopback. Empty if it has only the state's `address`.
     pub addresses: Vec<IpAddr>,
     /// `None` if they cannot be measured.
@@ -75,6 +79,8 @@ impl Reading {
             ending: None,
             restarts: 0,
             may_exit: false,
+            is_presumed_job: false,
+            has_init: false,
             addresses: Vec::new(),
             listeners: None,
             traffic: Err("its driver counts no packets".into()),

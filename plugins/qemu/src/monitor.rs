@@ -82,6 +82,7 @@ impl Monitor for MachineMonitor {
             return Ok(reading);
         };
         let mut reading = Reading::new(machine.status());
+        reading.has_init = true;
         let Machine { member, record, .. } = machine;
         if reading.status == Status::Stopped {
             reading.ending = ending(&member).ok();

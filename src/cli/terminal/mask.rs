@@ -30,6 +30,11 @@ pub fn out() -> Masked<Box<dyn Write>> {
     Masked::new(streams::stdout())
 }
 
+/// Standard error, masked.
+pub fn err() -> Masked<Box<dyn Write>> {
+    Masked::new(streams::stderr())
+}
+
 /// Standard output, masked, for JSON or else for text.
 pub fn out_as(is_json: bool) -> Masked<Box<dyn Write>> {
     Masked::new(if is_json {

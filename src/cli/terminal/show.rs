@@ -7,6 +7,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use banquet_core::config;
+use banquet_core::record::StepWords;
 use banquet_core::run::{Cause, Event};
 use banquet_sdk_tools::os::terminal::{InputMode, are_streams_separate};
 use tokio::runtime::Handle;
@@ -40,7 +41,12 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
     let server = streams::server();
     let ci = server != Server::None;
     let groups = matches!(server, Server::Github | Server::Gitlab);
-    let style = match (terminal && !streams::dumb() && !groups, ci && at_once > 1) {
+    // Traces would tear the live view apart.
+    let has_traces = common.level().0 == crate::report::Level::Debug;
+    let style = match (
+        terminal && !has_traces && !streams::dumb() && !groups,
+        ci && at_once > 1,
+    ) {
         (true, _) => Style::Live,
         (false, true) => Style::Blocks,
         (false, false) => Style::Lines,
@@ -92,12 +98,18 @@ fn summary(server: Server) -> Option<PathBuf> {
     file.filter(|_| server == Server::Github).map(PathBuf::from)
 }
 
+/// What a report needs besides its released options.
+pub struct RunDetails {
+    pub compose: Option<ComposeScreen>,
+    pub is_gate: bool,
+    pub folds_steps: bool,
+    pub words: StepWords,
+}
+
 /// Reports events on `out` until their sender is gone; gives the most important cause of what failed.
 pub fn show(
     options: Options,
-    compose: Option<ComposeScreen>,
-    is_gate: bool,
-    folds_steps: bool,
+    details: RunDetails,
     out: Box<dyn Write + Send>,
     runtime: Handle,
     mut events: Receiver<Event>,
@@ -107,9 +119,12 @@ pub fn show(
         // An echoed `^C` would move the cursor, and a line of the live view would stay behind.
         let _quiet = live.then(InputMode::hide_control_keys);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
-        report.compose = compose.filter(|_| options.level > crate::report::Level::Debug);
-        report.is_gate = is_gate;
-        if folds_steps {
+        report.compose = details
+            .compose
+            .filter(|_| options.level > crate::report::Level::Debug);
+        report.is_gate = details.is_gate;
+        report.words = details.words;
+        if details.folds_steps {
             report.fold_steps();
         }
         // Build servers merge the two streams.

@@ -4,13 +4,14 @@
 use std::collections::HashMap;
 
 use banquet_core::run::{Event, EventKind};
+use banquet_core::timeline::NamedOperation;
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Heartbeat, Outage, Subject, duration};
 use banquet_sdk::wording::time;
 use maud::{Markup, html};
 
 use super::markup::{Clock, Text, captions, moment, took};
-use super::observations::{Operation, Tracks};
+use super::observations::Tracks;
 use super::rate::{Column, Interval, busy_periods};
 
 /// Outages and faults that are marked in one plot.
@@ -113,19 +114,18 @@ pub fn render(
 }
 
 /// The operations that the check of a workload names, such as lost writes.
-fn operation_lane(operations: &[Operation], clock: Clock) -> Markup {
-    let describe = |it: &Operation| {
-        let end = it
-            .ended
-            .map_or("the end".into(), |at| moment(clock.micros(at)));
-        format!("{} to {end}: {}", moment(clock.micros(it.began)), it.text)
+fn operation_lane(operations: &[NamedOperation], clock: Clock) -> Markup {
+    let describe = |operation: &NamedOperation| {
+        let began = moment(clock.micros(operation.period.began));
+        let ended = moment(clock.micros(operation.period.ended));
+        format!("{began} to {ended}: {}", operation.text)
     };
     html! {
         div.lane {
             div.name.loss { (operations.len()) " named by the check" }
             div.track {
                 @for it in operations.iter().take(MAX_OPERATIONS) {
-                    @let (place, _) = clock.place(clock.micros(it.began), clock.micros(it.ended.unwrap_or(it.began)));
+                    @let (place, _) = clock.place(clock.micros(it.period.began), clock.micros(it.period.ended));
                     i.operation style=(place) title=(Text(&describe(it))) {}
                 }
             }

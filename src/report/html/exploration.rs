@@ -5,13 +5,15 @@ use std::io;
 use banquet_core::explore::{Exploration, Finding, ServiceMap, Trial};
 use banquet_core::record;
 use banquet_core::run::EventKind;
+use banquet_core::timeline::traffic::FlowTotal;
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Subject, Verdict};
+use banquet_sdk::monitor::Protocol;
 use maud::{DOCTYPE, Markup, html};
 
 use super::beats::Plots;
 use super::markup::{Clock, Text, result_class, section, took};
-use super::observations::{Flow, Observations, Tracks};
+use super::observations::{Observations, Tracks};
 use super::{document, timeline, traffic};
 use crate::report::exploration::table::{self, Table};
 use crate::report::replay::Replay;
@@ -187,10 +189,14 @@ impl Page<'_> {
 
 fn to_tracks(map: &ServiceMap) -> Tracks {
     let flows = map.edges.iter().flat_map(|edge| {
-        edge.ports.iter().map(|(port, protocol)| Flow {
+        edge.ports.iter().map(|(port, protocol)| FlowTotal {
             from: Some(edge.from.clone()),
             to: Some(edge.to.clone()),
-            protocol: protocol.clone(),
+            protocol: if protocol == "udp" {
+                Protocol::Udp
+            } else {
+                Protocol::Tcp
+            },
             port: Some(*port),
             attempts: 0,
             refused: 0,

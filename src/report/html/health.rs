@@ -1,10 +1,11 @@
 //! The health of members and the stalls of the kitchen, on the timeline and as text below it.
 
+use banquet_core::timeline::members::MemberChange;
 use banquet_core::verdict::Subject;
 use maud::{Markup, html};
 
 use super::markup::{Clock, Text, captions, moment, short_list, took};
-use super::observations::{Condition, Tracks};
+use super::observations::Tracks;
 
 /// The marks in one lane. The latest are drawn, because a run ends with its failure.
 const MAX_MARKS: usize = 500;
@@ -15,7 +16,7 @@ fn latest<T>(all: &[T]) -> &[T] {
 }
 
 /// The conditions that a member reached by itself, and that are worse than being up.
-pub fn incidents<'a>(tracks: &'a Tracks, member: &str) -> Vec<&'a (u64, Condition)> {
+pub fn incidents<'a>(tracks: &'a Tracks, member: &str) -> Vec<&'a (u64, MemberChange)> {
     let pairs = tracks
         .members
         .get(member)
@@ -28,8 +29,8 @@ pub fn incidents<'a>(tracks: &'a Tracks, member: &str) -> Vec<&'a (u64, Conditio
     incidents.map(|pair| &pair[1]).collect()
 }
 
-fn is_broken(condition: &Condition) -> bool {
-    !condition.is_healthy && !condition.is_planned && !condition.change.is_empty()
+fn is_broken(condition: &MemberChange) -> bool {
+    !condition.is_healthy && !condition.is_planned && !condition.text.is_empty()
 }
 
 /// The strip below the steps of `member`. It was watched until `end` seconds.
@@ -50,23 +51,24 @@ pub fn strip(tracks: &Tracks, member: &str, end: f64, clock: Clock) -> Markup {
         @for (at, condition) in latest(&incidents(tracks, member)) {
             @let at = clock.micros(*at);
             i.incident style=(format!("left:{:.3}%", clock.percent(at)))
-                title={ (Text(&condition.change)) " at " (moment(at)) } {}
+                title={ (Text(&condition.text)) " at " (moment(at)) } {}
         }
     }
 }
 
-fn describe(condition: &Condition) -> String {
+fn describe(condition: &MemberChange) -> String {
     let ready = match condition.ready {
         Some(true) => ", ready",
         Some(false) => ", not ready",
         None => "",
     };
-    let ports = match condition.ports.as_deref() {
+    let ports: Option<Vec<_>> = condition.ports.as_ref().map(|ports| ports.iter().collect());
+    let ports = match ports.as_deref() {
         None => "ports not measured".into(),
         Some([]) => "no open port".into(),
         Some(ports) => format!("listening on {}", short_list(ports, MAX_PORTS)),
     };
-    format!("{}{ready}, {ports}", condition.status)
+    format!("{:?}{ready}, {ports}", condition.status).to_lowercase()
 }
 
 /// The lane of the kitchen itself, if it has stalled.
@@ -99,7 +101,7 @@ pub fn summary(subject: &Subject, tracks: &Tracks, clock: Clock) -> Markup {
     let mut changes = Vec::new();
     for member in &subject.members {
         let found = incidents(tracks, member).into_iter();
-        changes.extend(found.map(|(at, condition)| (*at, member, &condition.change)));
+        changes.extend(found.map(|(at, condition)| (*at, member, &condition.text)));
     }
     changes.sort_unstable();
     let changes = changes.into_iter().map(|(at, member, change)| {

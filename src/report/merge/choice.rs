@@ -7,6 +7,7 @@ use banquet_core::record::Provenance;
 use banquet_core::verdict::Ended;
 use jiff::SignedDuration;
 
+use super::repetition::find_standing_failure;
 use super::search::Candidate;
 
 /// Without an id of the build, shards that began further apart get a warning.
@@ -26,9 +27,9 @@ impl<'a> Choice<'a> {
     pub fn make(found: &'a [Vec<Candidate>], current: &Provenance) -> Result<Self, String> {
         let mut choice = Self::default();
         choice.take_newest_shards(found)?;
-        choice
-            .records
-            .extend(found.iter().flatten().filter(|it| it.shard.is_none()));
+        for records in found {
+            choice.take_whole_runs(records);
+        }
         let mut known = Vec::new();
         for record in choice.records.clone() {
             let path = record.path.display();
@@ -64,6 +65,34 @@ impl<'a> Choice<'a> {
 
     fn warn(&mut self, text: String) {
         self.warnings.insert(text);
+    }
+
+    /// Takes one record from each directory of runs that has no shards.
+    fn take_whole_runs(&mut self, records: &'a [Candidate]) {
+        let mut stores: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for record in records.iter().filter(|record| record.shard.is_none()) {
+            stores
+                .entry(record.runs_directory())
+                .or_default()
+                .push(record);
+        }
+        for runs in stores.values() {
+            self.take_one(runs);
+        }
+    }
+
+    /// `runs` are sorted from the newest. Returns whether that one counts.
+    fn take_one(&mut self, runs: &[&'a Candidate]) -> bool {
+        let taken = find_standing_failure(runs).unwrap_or(runs[0]);
+        self.records.push(taken);
+        let is_newest = taken.path == runs[0].path;
+        if !is_newest {
+            self.warn(format!(
+                "{} counts, because the later runs have left out what failed in it.",
+                taken.path.display()
+            ));
+        }
+        is_newest
     }
 
     fn take_newest_shards(&mut self, found: &'a [Vec<Candidate>]) -> Result<(), String> {
@@ -119,38 +148,16 @@ impl<'a> Choice<'a> {
                 ));
                 continue;
             }
-            for (earlier, _) in attempts.iter().filter(|it| it.0.started < last.started) {
-                self.check_repetition(earlier, last, &name)?;
+            let runs: Vec<_> = attempts.iter().map(|(record, _)| *record).collect();
+            let is_replaced = self.take_one(&runs);
+            for earlier in runs.iter().filter(|run| run.started < last.started) {
+                if has_failed_in_same_build(earlier, last)? && is_replaced {
+                    self.warn(format!(
+                        "Shard {name} was repeated after a failure. Its newest record counts."
+                    ));
+                }
             }
-            self.records.push(last);
         }
-        Ok(())
-    }
-
-    /// A failure in the same build stays visible, and a weaker test cannot take its place.
-    fn check_repetition(
-        &mut self,
-        earlier: &Candidate,
-        last: &Candidate,
-        name: &str,
-    ) -> Result<(), String> {
-        let [one, other] = [earlier, last].map(|it| it.tested.clone().unwrap_or_default());
-        if one.build != other.build
-            || earlier
-                .verdict()
-                .is_none_or(|it| it.result != Ended::Failed)
-        {
-            return Ok(());
-        }
-        if one.build.is_some() {
-            refuse_difference(
-                (&earlier.path.display(), &one),
-                (&last.path.display(), &other),
-            )?;
-        }
-        self.warn(format!(
-            "Shard {name} was repeated after a failure. Its newest record counts."
-        ));
         Ok(())
     }
 
@@ -170,6 +177,22 @@ impl<'a> Choice<'a> {
             self.warn(format!("The shards began {hours} hours apart, and name no build. Set KITCHEN_BUILD_ID in each job."));
         }
     }
+}
+
+/// Fails if a weaker test of the same build would take the place of that failure.
+fn has_failed_in_same_build(earlier: &Candidate, last: &Candidate) -> Result<bool, String> {
+    let [one, other] = [earlier, last].map(|run| run.tested.clone().unwrap_or_default());
+    let has_failed = one.build == other.build
+        && earlier
+            .verdict()
+            .is_some_and(|verdict| verdict.result == Ended::Failed);
+    if has_failed && one.build.is_some() {
+        refuse_difference(
+            (&earlier.path.display(), &one),
+            (&last.path.display(), &other),
+        )?;
+    }
+    Ok(has_failed)
 }
 
 fn shown(value: Option<&String>) -> &str {

@@ -1,6 +1,7 @@
 //! Joins the records of several shards into one record, from which the usual reports are made.
 
 mod choice;
+mod repetition;
 mod search;
 
 use std::collections::{BTreeMap, HashSet};
@@ -11,12 +12,12 @@ use std::time::Duration;
 use banquet_core::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict, Shard};
 use banquet_core::explore::Exploration;
 use banquet_core::record::{self, EVENTS, Provenance};
+use banquet_core::timeline;
 use banquet_core::verdict::{Ended, Verdict, duration};
 use banquet_sdk::names::RunId;
 use jiff::Timestamp;
 
 use super::ending::MERGED;
-use super::html::observations::{TIMELINE, open_timeline};
 use super::replay::Replay;
 use choice::Choice;
 pub use search::store_attempt;
@@ -224,7 +225,7 @@ impl Merge {
     fn join_timelines(&self, path: &Path) -> io::Result<()> {
         let mut joined = std::fs::File::create(path)?;
         for input in &self.inputs {
-            if let Ok(Some(mut timeline)) = open_timeline(&input.path) {
+            if let Ok(Some(mut timeline)) = timeline::open(&input.path) {
                 io::copy(&mut timeline, &mut joined)?;
                 // A killed run may have left half a line.
                 writeln!(joined)?;
@@ -250,7 +251,7 @@ impl Merge {
 
     /// Writes the joined record to `path`, and its timeline beside it. Whatever is missing is a failure in it.
     pub fn write(&self, path: &Path) -> io::Result<()> {
-        self.join_timelines(&path.with_file_name(TIMELINE))?;
+        self.join_timelines(&path.with_file_name(timeline::FILE_NAME))?;
         self.join_explorations(&path.with_file_name(Exploration::FILE))?;
         let mut file = BufWriter::new(std::fs::File::create(path)?);
         let verdicts = || self.inputs.iter().map(|it| &it.verdict);
@@ -270,7 +271,11 @@ impl Merge {
             subjects: subjects.map(|it| it.name.clone()).collect(),
             platforms,
         };
-        let mut write = |at, kind| record::line(&Event { at, kind }, &mut file);
+        let mut words = record::StepWords::default();
+        for input in &self.inputs {
+            words.read(&input.path)?;
+        }
+        let mut write = |at, kind| words.write_line(&Event { at, kind }, &mut file);
         write(start, started)?;
 
         let mut verdict = RunVerdict::default();

@@ -10,6 +10,8 @@ use banquet_core::verdict::Verdict;
 use banquet_sdk_tools::files;
 use jiff::Timestamp;
 
+use crate::report::replay::Replay;
+
 /// The commands whose result is a verdict.
 pub(super) const TESTS: [&str; 3] = ["test", "verify", "explore"];
 
@@ -43,9 +45,10 @@ impl Candidate {
         })
     }
 
-    /// The stored verdict, which a run without an end lacks.
+    /// The stored verdict, or else that of the events.
     pub fn verdict(&self) -> Option<Verdict> {
-        Entry::of(self.path.parent()?.into())?.verdict()
+        let stored = Entry::of(self.path.parent()?.into()).and_then(|entry| entry.verdict());
+        stored.or_else(|| Some(Replay::read(&self.path).ok()?.verdict))
     }
 
     /// The directory of runs that holds this record.
@@ -70,7 +73,7 @@ impl Candidate {
             .any(|it| it.shard.as_ref() == Some(shard) && it.started >= Some(start))
     }
 
-    fn is_exploration(&self) -> bool {
+    pub fn is_exploration(&self) -> bool {
         self.tested
             .as_ref()
             .is_some_and(|it| it.command == "explore")
@@ -101,7 +104,7 @@ pub fn store_attempt(runs: &Path, number: usize, of: usize) -> io::Result<()> {
 }
 
 /// `path` is a record, the directory of a run, or a directory with runs below it. Of those, all shards
-/// of tests count, or else those of explorations, or else the newest test. The result is never empty.
+/// of tests count, or else those of explorations, or else all tests. The result is never empty.
 pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
     if std::fs::metadata(path)?.is_file() {
         return Ok(vec![Candidate::read(path.into(), true)?]);
@@ -129,9 +132,5 @@ pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
             io::Error::other("it has no recorded test in a file RUN/events.ndjson")
         })?;
     found.retain(|it| rank(it) == best);
-    if found[0].shard.is_none() {
-        let mut stores = std::collections::HashSet::new();
-        found.retain(|it| stores.insert(it.runs_directory().map(Path::to_owned)));
-    }
     Ok(found)
 }

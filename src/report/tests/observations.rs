@@ -3,12 +3,13 @@
 use std::path::Path;
 
 use banquet_core::run::Outcome;
+use banquet_core::timeline;
 use banquet_sdk::{CaseStatus, TestCase};
 use banquet_test_kit::releases::{files_below, recorded_stores};
 use serde_json::{Value, json};
 
 use super::super::html::live::LiveRun;
-use super::super::html::observations::{Observations, TIMELINE};
+use super::super::html::observations::Observations;
 use super::super::sample::{SampleRun, failure, faults, place, planned};
 use super::super::*;
 use super::again::again;
@@ -60,7 +61,7 @@ fn all_kinds(text: &str) -> String {
 fn with_timeline(timeline: &str) -> (tempfile::TempDir, PathBuf) {
     let (directory, replay) = again(&faults());
     let record = replay.path.unwrap();
-    std::fs::write(record.with_file_name(TIMELINE), timeline).unwrap();
+    std::fs::write(record.with_file_name(timeline::FILE_NAME), timeline).unwrap();
     (directory, record)
 }
 
@@ -125,7 +126,7 @@ fn live_page_waits_for_the_end_of_a_line() {
     let (_directory, record) = with_timeline(&timeline[..timeline.len() - 9]);
     let mut run = LiveRun::open(&record).unwrap();
     assert!(live_page(&mut run).contains("; 1 refused"));
-    std::fs::write(record.with_file_name(TIMELINE), timeline).unwrap();
+    std::fs::write(record.with_file_name(timeline::FILE_NAME), timeline).unwrap();
     let page = live_page(&mut run);
     assert!(page.contains("; 2 refused") && !page.contains(INCOMPLETE));
 }
@@ -219,7 +220,9 @@ fn each_report_has_the_reason_the_hints_and_the_files_once() {
 fn timeline_of_a_release_is_read_whole() {
     for folder in recorded_stores("explore") {
         let mut files = files_below(&folder).into_iter();
-        let timeline = files.find(|file| file.ends_with(TIMELINE)).unwrap();
+        let timeline = files
+            .find(|file| file.ends_with(timeline::FILE_NAME))
+            .unwrap();
         let mut observations = Observations::default();
         observations.advance(&timeline);
         assert!(!observations.is_incomplete(false));

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::http::Uri;
+use banquet_core::timeline;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::request::parse_query;
-use crate::report::html::observations::open_timeline;
 use crate::serve::error::{ApiError, Json};
 use crate::serve::model::TimelinePiece;
 use crate::serve::server::Server;
@@ -36,7 +36,7 @@ pub async fn show(
     blocking(move || {
         let mut bytes = Vec::new();
         if let Some(mut file) =
-            open_timeline(&project.readable_record(&id)?.events())?.map(BufReader::new)
+            timeline::open(&project.readable_record(&id)?.events())?.map(BufReader::new)
         {
             // A piece that began inside of a line could have half of a secret, which no mask finds.
             if offset > 0 {

@@ -9,10 +9,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use banquet_core::record;
-use banquet_sdk_tools::private;
+use banquet_core::{record, timeline};
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tasks;
+use banquet_sdk_tools::{private, tasks};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::watch;
@@ -23,7 +22,6 @@ use super::client::{Call, parse};
 use super::events::EventStream;
 use super::site::Site;
 use crate::report::html::live::LiveRun;
-use crate::report::html::observations::TIMELINE;
 use crate::serve::error::ApiError;
 use crate::serve::model::{RunSummary, TimelinePiece};
 use crate::serve::sse::Message;
@@ -92,7 +90,7 @@ impl Mirror {
         let mut timeline = TimelineCopy {
             site: site.clone(),
             path: format!("{path}/timeline"),
-            file: private::create(&events.with_file_name(TIMELINE))?,
+            file: private::create(&events.with_file_name(timeline::FILE_NAME))?,
             offset: 0,
         };
         let (sender, progress) = watch::channel(Progress::Behind);
@@ -125,7 +123,12 @@ impl Mirror {
         limit: Duration,
     ) -> Result<Progress, ApiError> {
         let (deadline, mut changes) = (Instant::now() + limit, self.progress.clone());
-        let wanted = run.verdict.as_ref().map_or(0.0, |it| it.seconds) - ROUNDING;
+        let wanted = run
+            .verdict
+            .as_ref()
+            .and_then(|verdict| verdict["seconds"].as_f64())
+            .unwrap_or(0.0)
+            - ROUNDING;
         loop {
             let (progress, mirror) = (changes.borrow_and_update().clone(), self.clone());
             let is_current = blocking(move || {

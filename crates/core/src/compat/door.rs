@@ -4,14 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::tree::{TABLE, read_node, read_plan, read_task, write_plan};
-use crate::event::Failure;
 use crate::matrix::{Cluster, Instance, Matrix, Step, StepNode, WeakPass};
 use crate::plan::{
     self, Command, Error, FoundTests, Item, Misnamed, Options, Plan, Planner, Sought, Subject,
     Task, tree,
 };
+use crate::record::StepWords;
 use crate::run::{self, CheckCoverage, Control, Kitchen, RunHandle};
-use crate::verdict::rules::{self, Evidence};
+use crate::verdict::rules;
 
 impl Planner<'_> {
     /// What `command` will do to `subjects`. What keeps a task from running is in its
@@ -57,6 +57,21 @@ impl Sought {
     /// where the steps look that verify it.
     pub fn of(task: &Task, instance: &Instance, step: Option<&Step>) -> Self {
         Self::of_verify(task, instance, step.filter(|step| step.form().runs_tests))
+    }
+}
+
+impl StepWords {
+    pub fn of(plan: &Plan) -> Self {
+        let mut all = Self::default();
+        for task in &plan.tasks {
+            let words = all.0.entry(task.subject.name().into()).or_default();
+            if let Subject::Cluster(cluster) = &task.subject {
+                tree::Cluster::read(&TABLE, cluster).visit_nodes(&mut |path, node| {
+                    words.insert(path.to_vec(), node.word().into());
+                });
+            }
+        }
+        all
     }
 }
 
@@ -111,22 +126,4 @@ pub fn start(plan: Plan, kitchen: Kitchen, options: run::Options) -> RunHandle {
 /// The weak passes of `task` that need no observation, without those that the file accepts.
 pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPass> {
     rules::plan::review_plan(&read_task(task), matrix, command)
-}
-
-/// Decides whether `evidence` backs the pass of `task`. With `gate`, a weak or flaky pass fails.
-pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
-    let decision = rules::judge_timeline(&read_task(task), evidence, &[], gate);
-    Judgement {
-        warnings: decision.warnings,
-        failure: decision.failure.map(Failure::from),
-    }
-}
-
-/// The result of a task whose steps have all passed.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Judgement {
-    /// The weak passes that the observations show, without those that the file accepts.
-    pub warnings: Vec<WeakPass>,
-    /// Set if the task fails as a release gate.
-    pub failure: Option<Failure>,
 }

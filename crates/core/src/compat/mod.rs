@@ -6,6 +6,7 @@
 mod actions;
 mod carrier;
 pub(crate) mod door;
+pub(crate) mod evidence;
 mod faults;
 mod kinds;
 mod mutation;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use banquet_sdk::{Origin, wording};
+use banquet_sdk_tools::{Gather, Secrets};
 use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanContents};
 
 pub use miette::Severity;
@@ -14,7 +15,7 @@ use super::suggestion::{find_synonym, nearest};
 use super::{characters, excerpt, misplaced};
 
 /// One thing that is wrong.
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Clone, thiserror::Error)]
 #[error("{message}")]
 pub struct Problem {
     /// What is wrong, lower case, no full stop.
@@ -25,6 +26,28 @@ pub struct Problem {
     pub help: Option<String>,
     /// Where it is, and further places of the same file, each with a word about it.
     pub places: Vec<(Place, String)>,
+}
+
+/// A message can quote a value, so this masks the likely secrets of its file.
+impl fmt::Debug for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut found = Gather::default();
+        if let Some(place) = self.place() {
+            found.lines(&place.source.text);
+        }
+        let secrets = Secrets::of(found);
+        let places: Vec<_> = self
+            .places
+            .iter()
+            .map(|(place, label)| (place.shown(), secrets.mask(label)))
+            .collect();
+        f.debug_struct("Problem")
+            .field("message", &secrets.mask(&self.message))
+            .field("severity", &self.severity)
+            .field("help", &self.help.as_ref().map(|help| secrets.mask(help)))
+            .field("places", &places)
+            .finish()
+    }
 }
 
 impl Problem {

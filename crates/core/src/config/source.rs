@@ -8,7 +8,6 @@ use banquet_sdk::Origin;
 use miette::{MietteError, SourceCode, SourceSpan, SpanContents};
 
 /// A file of the configuration as it was parsed (after templates were rendered).
-#[derive(Debug)]
 pub struct Source {
     pub path: Arc<PathBuf>,
     /// The path as a person reads it: relative to the project where it lies below it.
@@ -19,6 +18,15 @@ pub struct Source {
     pub lines: Vec<usize>,
     /// What its templates printed while they were rendered: not part of the text.
     pub printed: String,
+}
+
+/// Errors hold their file, so this leaves out the text with its passwords.
+impl std::fmt::Debug for Source {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Source")
+            .field("path", &self.path)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Source {

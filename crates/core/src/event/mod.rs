@@ -474,6 +474,7 @@ pub struct RunVerdict {
 
 /// A step of a multisuite, as the plan has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(transform = describe_word)]
 pub struct Planned {
     /// Path of the step: `[2, 1]` is the first in the second block.
     pub step: Vec<usize>,
@@ -483,7 +484,8 @@ pub struct Planned {
     /// became of other steps. Records of earlier versions do not have it.
     #[serde(default)]
     pub case: String,
-    /// What it does (`verify`, `kill`); of a block `concurrent`, `steps`, `during` or `rolling`.
+    /// The nearest of a fixed list of kinds, such as `verify` or `during`. Newer steps and keys give `fault`,
+    /// `run`, `exec` or `steps`; in JSON, `word` is exact.
     pub action: ActionKind,
     /// Whether its own end is a test: it asks something, must change nothing, or is a block that must
     /// fail.
@@ -505,4 +507,12 @@ impl Outage {
             None => String::new(),
         }
     }
+}
+
+/// Adds the field that `record::StepWords` writes to the schema of a step.
+pub(crate) fn describe_word(schema: &mut schemars::Schema) {
+    schema.ensure_object()["properties"]["word"] = serde_json::json!({
+        "description": "The word of the step in the file, such as `kill` or `probe`. Older records lack it.",
+        "type": "string",
+    });
 }

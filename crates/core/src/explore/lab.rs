@@ -155,7 +155,7 @@ impl<'a> Lab<'a> {
         for task in &mut plan.tasks {
             *task = task.with_name_suffix(&self.suffix);
         }
-        seen.subject = shared.record.borrow_mut().new_subject(name);
+        seen.subject = shared.record.borrow_mut().new_subject(name, &plan);
         let (mut control, (sender, entries)) =
             (shared.options.control.clone(), std::sync::mpsc::channel());
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));

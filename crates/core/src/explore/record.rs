@@ -14,7 +14,8 @@ use jiff::Timestamp;
 use super::results::{Exploration, Finding};
 use super::stack::Stack;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};
-use crate::record::{Keep, Runs, Writer};
+use crate::plan::Plan;
+use crate::record::{Keep, Runs, StepWords, Writer};
 use crate::timeline::{Entry, Timeline};
 use crate::verdict::Verdict;
 use crate::verdict::progress::Progress;
@@ -89,12 +90,15 @@ impl Record {
         Ok(record)
     }
 
-    pub fn new_subject(&mut self, name: &str) -> String {
+    pub fn new_subject(&mut self, name: &str, plan: &Plan) -> String {
         let mut subject = format!("{name}{}", self.suffix);
         let mut count = 1;
         while !self.subjects.insert(subject.clone()) {
             count += 1;
             subject = format!("{name} #{count}{}", self.suffix);
+        }
+        for words in StepWords::of(plan).0.into_values() {
+            self.writer.words.0.insert(subject.clone(), words);
         }
         subject
     }
@@ -165,8 +169,8 @@ impl Record {
             duration,
         });
         self.add(EventKind::RunFinished { duration, verdict });
-        self.writer
-            .verdict(&serde_json::to_vec(&Verdict::of(&self.progress))?)?;
+        let verdict = Verdict::of(&self.progress).to_json(&self.writer.words, false)?;
+        self.writer.verdict(verdict.as_bytes())?;
         self.error
             .take()
             .or(self.timeline.take_error())

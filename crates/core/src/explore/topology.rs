@@ -3,23 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::Status;
-use banquet_sdk::monitor::Ending;
+use banquet_sdk::monitor::{Ending, Protocol};
 
 use super::observation::Observation;
 use super::results::{Edge, Service, ServiceMap};
 use super::stack::{Stack, stem};
 use crate::matrix::Instance;
-use crate::timeline::Observed;
 use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT};
+use crate::timeline::{Graph, Observed};
 
 type Names = BTreeSet<String>;
 
 /// Members are named by their suites.
 #[derive(Default)]
 pub(super) struct Topology {
-    /// The ports, by client and server.
-    flows: BTreeMap<(String, String), BTreeSet<(u16, String)>>,
-    listeners: BTreeMap<String, BTreeSet<u16>>,
+    graph: Graph,
     entrances: Names,
     /// Whether the check was seen to send data to a member.
     pub is_reached: bool,
@@ -34,7 +32,10 @@ impl Topology {
         let mut topology = Self::default();
         for (suite, state) in seen.last_states() {
             let ports = state.ports.iter().flatten().copied();
-            topology.listeners.insert(suite.into(), ports.collect());
+            topology
+                .graph
+                .listeners
+                .insert(suite.into(), ports.collect());
         }
         // Later runs also lose sight of members that crash.
         for entry in &seen.entries {
@@ -72,8 +73,7 @@ impl Topology {
                     [&flow.from, &flow.to].map(|it| seen.suite(it.as_ref()?))
                 && let Some(port) = flow.port
             {
-                let protocol = format!("{:?}", flow.protocol).to_lowercase();
-                self.add_flow(client, server, port, protocol);
+                self.add_flow(client, server, port, flow.protocol);
             }
         }
         // After a pass, only jobs can be off.
@@ -92,17 +92,15 @@ impl Topology {
         }
     }
 
-    fn add_flow(&mut self, client: &str, server: &str, port: u16, protocol: String) {
+    fn add_flow(&mut self, client: &str, server: &str, port: u16, protocol: Protocol) {
         // After a restart, a client may try an address that another member has now.
         let known = self
+            .graph
             .listeners
             .get(server)
-            .filter(|it| !it.is_empty() && protocol == "tcp");
+            .filter(|it| !it.is_empty() && protocol == Protocol::Tcp);
         if known.map_or(port < FIRST_EPHEMERAL_PORT, |it| it.contains(&port)) {
-            self.flows
-                .entry((client.into(), server.into()))
-                .or_default()
-                .insert((port, protocol));
+            self.graph.connect(client, server).insert((port, protocol));
         }
     }
 
@@ -131,29 +129,24 @@ impl Topology {
         let clients = entrances
             .iter()
             .filter(|it| self.fixed_ports(it).is_empty() || settings.from.as_ref() == Some(it));
-        let asked = Vec::from_iter(clients.flat_map(|it| self.servers(it)).cloned());
+        let asked = Vec::from_iter(
+            clients
+                .flat_map(|it| self.graph.servers(it))
+                .map(String::from),
+        );
         entrances.extend(asked);
         entrances
     }
 
-    fn clients(&self, server: &str) -> BTreeSet<&String> {
-        self.flows
-            .keys()
-            .filter(|it| it.1 == server && !self.finished_jobs.contains(&it.0))
-            .map(|it| &it.0)
-            .collect()
-    }
-
-    fn servers(&self, client: &str) -> BTreeSet<&String> {
-        self.flows
-            .keys()
-            .filter(|it| it.0 == client)
-            .map(|it| &it.1)
-            .collect()
+    fn clients(&self, server: &str) -> BTreeSet<&str> {
+        let mut clients = self.graph.clients(server);
+        clients.retain(|client| !self.finished_jobs.contains(*client));
+        clients
     }
 
     fn fixed_ports(&self, member: &str) -> Vec<&u16> {
-        self.listeners
+        self.graph
+            .listeners
             .get(member)
             .into_iter()
             .flat_map(|it| it.range(..FIRST_EPHEMERAL_PORT))
@@ -178,7 +171,7 @@ impl Topology {
             BTreeSet::from_iter(
                 self.clients(it)
                     .into_iter()
-                    .map(|it| stem(it))
+                    .map(stem)
                     .filter(|it| *it != stem(a)),
             )
         });
@@ -190,7 +183,7 @@ impl Topology {
         look_alike
             || (are_dispensable
                 && share_clients
-                && self.servers(a) == self.servers(b)
+                && self.graph.servers(a) == self.graph.servers(b)
                 && (has_same_program || stem(a) == stem(b)))
     }
 
@@ -230,12 +223,14 @@ impl Topology {
             });
         }
         let mut edges = BTreeMap::<_, BTreeSet<_>>::new();
-        for ((client, server), ports) in &self.flows {
+        let name =
+            |(port, protocol): &(u16, Protocol)| (*port, format!("{protocol:?}").to_lowercase());
+        for (client, server, ports) in self.graph.edges() {
             if let Some((from, to)) = map.service_of(client).zip(map.service_of(server)) {
                 edges
                     .entry((from.name.clone(), to.name.clone()))
                     .or_default()
-                    .extend(ports.clone());
+                    .extend(ports.iter().map(name));
             }
         }
         map.edges = edges

@@ -9,11 +9,11 @@ use banquet_sdk_tools::script::{SimpleCommand, simple_commands};
 use banquet_sdk_tools::shell::Commands;
 use regex::Regex;
 
-use super::task::CommandFacts;
 use crate::expression::{OUTPUTS, ROOTS};
 use crate::matrix::Instance;
 use crate::plan::tree::{Action, Cluster, Step, StepNode};
 use crate::registry::Registry;
+use crate::timeline::outline::CommandFacts;
 
 /// Programs that connect to the host of a URL among their arguments.
 const CLIENTS: [&str; 10] = [

@@ -11,6 +11,7 @@ mod facts;
 pub(crate) mod inputs;
 mod lookup;
 mod obstacle;
+pub(crate) mod outline;
 mod planner;
 mod ports;
 pub(crate) mod render;
@@ -44,7 +45,7 @@ pub(crate) use obstacle::{module_without_machine, no_machine};
 pub(crate) use ports::{
     MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };
-pub(crate) use task::{CommandFacts, Gap};
+pub(crate) use task::Gap;
 pub use task::{FoundTests, Item, Plan, Subject, Task};
 pub(crate) use title::TitleUse;
 

@@ -10,6 +10,7 @@ use super::title::and_more;
 use super::tree::{self, StepTable};
 use crate::matrix::{Action, Cluster, Instance, Step, StepNode, WeakPass};
 use crate::state::Broken;
+use crate::timeline::outline::CommandFacts;
 
 /// What is worked on.
 #[derive(Clone, Debug)]
@@ -131,17 +132,6 @@ pub(crate) enum Gap {
         /// Names the negated command for the user.
         description: String,
     },
-}
-
-/// The properties of a check's command or URL that can explain its failure.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CommandFacts {
-    pub misspelt_expression: Option<String>,
-    /// A host that it connects to, and that looks like a member but is none.
-    pub unknown_host: Option<String>,
-    /// Whether its exit code may be that of curl.
-    pub runs_curl: bool,
-    pub named_suites: Vec<String>,
 }
 
 impl Task {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use banquet_sdk_tools::files::if_exists;
 
 use super::reader::{first, is_legacy};
-use super::{parts, writer};
+use super::{parts, printed};
 
 const BUFFER: usize = 64 << 10;
 
@@ -28,7 +28,7 @@ impl Follower {
         let file: Box<dyn Read + Send> = if is_legacy(path) {
             let (mut lines, mut written) = (b"{}\n".to_vec(), Ok(()));
             super::read(path, |event| {
-                if let Err(error) = writer::line(&event, &mut lines) {
+                if let Err(error) = printed::line(&event, &mut lines) {
                     written = Err(error);
                 }
             })?;

@@ -13,6 +13,7 @@ mod printed;
 mod provenance;
 mod reader;
 mod store;
+mod words;
 mod writer;
 
 #[cfg(test)]
@@ -28,10 +29,14 @@ use crate::state::Format;
 pub use follower::Follower;
 pub use inbox::{Inbox, StopRequest};
 pub use masked::MaskedCopy;
+pub use printed::line;
 pub use provenance::Provenance;
 pub use reader::{Ending, check_format, read};
 pub use store::{Entry, Keep, NoRun, Runs};
-pub use writer::{Writer, line};
+#[doc(hidden)]
+pub use words::StepWords;
+pub(crate) use words::insert_words;
+pub use writer::Writer;
 
 /// Version of the form of a record. It changes when an old reader would misunderstand a new
 /// record; new kinds of events and new fields do not change it.

@@ -95,3 +95,12 @@ impl<'a> Printed<'a> {
 fn may_need_escapes(text: &str) -> bool {
     !is_printable_ascii(text) || memchr::memchr2(b'"', b'\\', text.as_bytes()).is_some()
 }
+
+/// Writes an event as a line of a record.
+pub fn line(event: &Event, out: &mut impl io::Write) -> io::Result<()> {
+    match Printed::of(event) {
+        Some(printed) => printed.write(out)?,
+        None => serde_json::to_writer(&mut *out, event)?,
+    }
+    out.write_all(b"\n")
+}

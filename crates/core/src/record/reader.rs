@@ -133,7 +133,7 @@ pub fn read(path: &Path, mut take: impl FnMut(Event)) -> io::Result<Ending> {
 }
 
 /// Calls `take` with each line that is not empty.
-fn for_each_line(path: &Path, mut take: impl FnMut(&str)) -> io::Result<()> {
+pub(super) fn for_each_line(path: &Path, mut take: impl FnMut(&str)) -> io::Result<()> {
     let joined = Joined::of(files(path));
     let mut file = BufReader::with_capacity(256 << 10, joined);
     let mut line = Vec::new();

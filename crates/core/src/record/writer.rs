@@ -9,10 +9,9 @@ use banquet_sdk_tools::private;
 use jiff::{SignedDuration, Timestamp};
 
 use super::joined::Joined;
-use super::parts;
-use super::printed::Printed;
 use super::provenance::Provenance;
-use super::{EVENTS, FullHeader, Header, VERDICT, VERSION};
+use super::words::StepWords;
+use super::{EVENTS, FullHeader, Header, VERDICT, VERSION, parts};
 use crate::event::{Event, EventKind};
 
 /// Bytes that wait to be written.
@@ -40,6 +39,8 @@ pub struct Writer {
     /// Whether something waits that must be there after a crash.
     urgent: bool,
     flushed: Timestamp,
+    #[doc(hidden)]
+    pub words: StepWords,
 }
 
 impl Writer {
@@ -83,6 +84,7 @@ impl Writer {
             line: Vec::new(),
             urgent: false,
             flushed: at,
+            words: StepWords::default(),
         };
         let header = Header {
             record: VERSION,
@@ -159,7 +161,7 @@ impl Writer {
 
     fn write(&mut self, event: &Event) -> io::Result<()> {
         self.line.clear();
-        line(event, &mut self.line)?;
+        self.words.write_line(event, &mut self.line)?;
         self.file.write_all(&self.line)?;
         self.length += self.line.len() as u64;
         if self.length < parts::FULL {
@@ -204,13 +206,4 @@ impl Drop for Writer {
         // Closing is not enough: a child that another thread is starting has a copy of the descriptor.
         let _ = self.first.unlock();
     }
-}
-
-/// Writes an event as a line of a record.
-pub fn line(event: &Event, out: &mut impl Write) -> io::Result<()> {
-    match Printed::of(event) {
-        Some(printed) => printed.write(out)?,
-        None => serde_json::to_writer(&mut *out, event)?,
-    }
-    out.write_all(b"\n")
 }

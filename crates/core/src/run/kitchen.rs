@@ -158,5 +158,5 @@ pub(crate) struct Run<'a> {
     /// Until when failures wait for a signal. The first failure sets it.
     pub signal_deadline: std::sync::OnceLock<tokio::time::Instant>,
     pub sink: Sink,
-    pub timeline: Timeline,
+    pub timeline: Arc<Timeline>,
 }

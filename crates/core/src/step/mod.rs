@@ -30,4 +30,5 @@ pub(crate) use crate::run::api::{
     locked, probe, sleep,
 };
 pub(crate) use crate::state::{Impact, Site};
+pub(crate) use crate::timeline::members::Harm;
 pub(crate) use crate::verdict::rules::{Fact, Timing, Viewpoint};

@@ -1,23 +1,36 @@
 //! One line of the timeline. A new kind of observation is a variant of [`Observed`].
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
-use super::members::MemberChange;
+use super::checks::{Check, Fact};
+use super::members::{Means, MemberChange};
+use super::outline::{Outline, StepOutline};
 use super::service::{Availability, NamedOperation, Repetitions};
-use super::traffic::{CheckProperties, FaultTotal, FlowTotal, LocalTest, TrafficPeriod};
+use super::traffic::{
+    FaultClass, FaultProperties, FaultTotal, FlowTotal, LocalTest, TrafficPeriod,
+};
+use super::units::UnitEnd;
 
-#[derive(Clone, Debug)]
-pub(crate) struct Entry {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Entry {
     /// Microseconds since 1970, on the clock of the job.
     pub at: u64,
     /// Empty outside of steps.
+    #[serde(default)]
     pub step: Vec<usize>,
+    #[serde(flatten)]
     pub observed: Observed,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub(crate) enum Observed {
+pub enum Observed {
+    Plan(Box<Outline>),
+    Step(StepOutline),
+    /// Only for a step or block that accepts `member-down`.
+    StepEnded {
+        began: u64,
+    },
     /// The kitchen did not run from `began` until the time of the entry.
     Stall {
         began: u64,
@@ -51,17 +64,62 @@ pub(crate) enum Observed {
         member: String,
         owner: String,
     },
-    /// One attempt of a check has a result.
-    Check {
+    Check(Box<Check>),
+    /// The attempt of this step has failed, so its checks prove nothing.
+    Discarded {
         began: u64,
-        /// Not stored, because the hash of a command could betray a secret in it.
-        #[serde(skip)]
-        properties: CheckProperties,
-        /// An instance, or `None` for the workstation.
-        observer: Option<String>,
-        /// The instance that was asked, if it is known.
-        target: Option<String>,
-        passed: bool,
+    },
+    Fact {
+        fact: Fact,
+    },
+    /// A fault is in force, or a converge runs. Spans are numbered from 0.
+    SpanBegan {
+        text: String,
+        class: FaultClass,
+        groups: Vec<Vec<String>>,
+        properties: FaultProperties,
+    },
+    /// The kitchen begins to undo the fault.
+    SpanEnding {
+        index: usize,
+    },
+    SpanEnded {
+        index: usize,
+    },
+    /// A step or fault acts on these instances. Without any, it is a command of the workstation.
+    ActionBegan {
+        members: Vec<String>,
+        means: Means,
+    },
+    ActionEnded {
+        members: Vec<String>,
+        means: Means,
+    },
+    ReadyHeld {
+        member: String,
+    },
+    /// A `wait` for this port has passed.
+    PortAnswered {
+        member: String,
+        port: u16,
+    },
+    /// One member is seen as a client of another for the first time.
+    Connected {
+        from: String,
+        to: String,
+    },
+    Unit(UnitEnd),
+    /// `down` has the units that have failed, or wait for their restart.
+    UnitsRead {
+        member: String,
+        down: Vec<String>,
+    },
+    UnitsNotRead {
+        member: String,
+    },
+    /// The run has only warned of something that ends a gate at once.
+    Tolerated {
+        message: String,
     },
     /// A verify has passed without a test of this instance.
     NotTested {
@@ -111,4 +169,12 @@ pub(crate) enum Observed {
         /// Continues the sentence "the service …".
         how: String,
     },
+    /// All steps have passed, and the verdict has read this number of entries.
+    Judged {
+        lines: usize,
+        has_failed: bool,
+    },
+    /// A kind of a later version.
+    #[serde(other)]
+    Unknown,
 }

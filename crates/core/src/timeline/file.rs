@@ -1,20 +1,48 @@
 //! The file of the timeline, beside the record of a run. docs/record.md describes it.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk_tools::{Secrets, private};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::entry::{Entry, Observed};
 
 /// Not `.ndjson`, because scripts find the records of runs by that ending.
-const FILE_NAME: &str = "timeline.jsonl";
+pub const FILE_NAME: &str = "timeline.jsonl";
 /// New kinds and new fields do not change it.
-const FORMAT: u32 = 1;
+pub(super) const FORMAT: u32 = 1;
+/// These hold names of members and fixed words. They tie the lines together, so they are not masked.
+const NAME_KEYS: [&str; 25] = [
+    "accepted",
+    "class",
+    "code",
+    "ending",
+    "event",
+    "from",
+    "gaps",
+    "groups",
+    "kind",
+    "means",
+    "member",
+    "members",
+    "named_suites",
+    "observer",
+    "owner",
+    "peers",
+    "ports",
+    "protocol",
+    "status",
+    "subject",
+    "target",
+    "timing",
+    "to",
+    "traits",
+    "word",
+];
 
 #[derive(Serialize)]
 struct Line<'a> {
@@ -37,7 +65,7 @@ pub(crate) struct Timeline {
 
 enum State {
     Unopened(PathBuf),
-    Open(File),
+    Open(BufWriter<File>),
     /// Writing has ended, with the error that nobody has taken yet.
     Closed(Option<io::Error>),
 }
@@ -79,20 +107,48 @@ impl Timeline {
             private::directory(directory)?;
             let mut file = private::create(&directory.join(FILE_NAME))?;
             writeln!(file, "{}", json!({"timeline": FORMAT}))?;
-            *state = State::Open(file);
+            *state = State::Open(BufWriter::new(file));
         }
         let State::Open(file) = state else {
             return Ok(());
         };
-        let mut line = json!(line);
-        self.secrets.mask_value(&mut line);
-        file.write_all(format!("{line}\n").as_bytes())
+        let mut text = serde_json::to_string(line)?;
+        // An escape can hide a secret from the search.
+        if text.contains('\\') || self.secrets.mask(&text) != text {
+            let mut value = text.parse()?;
+            self.mask(&mut value);
+            text = value.to_string();
+        }
+        writeln!(file, "{text}")?;
+        match line.observed {
+            // These are many, and no page shows them while the run goes on.
+            Observed::Step(_) | Observed::ActionBegan { .. } | Observed::ActionEnded { .. } => {
+                Ok(())
+            }
+            _ => file.flush(),
+        }
+    }
+
+    fn mask(&self, value: &mut Value) {
+        match value {
+            Value::Object(fields) => {
+                for (key, field) in fields {
+                    if !NAME_KEYS.contains(&key.as_str()) {
+                        self.mask(field);
+                    }
+                }
+            }
+            Value::Array(items) => items.iter_mut().for_each(|item| self.mask(item)),
+            Value::String(_) => self.secrets.mask_value(value),
+            _ => {}
+        }
     }
 
     pub fn take_error(&self) -> Option<io::Error> {
         match &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner) {
             State::Closed(error) => error.take(),
-            _ => None,
+            State::Open(file) => file.flush().err(),
+            State::Unopened(_) => None,
         }
     }
 }
@@ -107,23 +163,23 @@ mod tests {
         Entry {
             at: 2,
             step: vec![1],
-            observed: Observed::Check {
-                began: 1,
-                properties: Default::default(),
-                observer: None,
-                target: Some("correct-horse".into()),
-                passed: true,
+            observed: Observed::NotMeasured {
+                member: "correct-horse-host".into(),
+                reason: "no correct-horse".into(),
             },
         }
     }
 
     #[test]
-    fn secrets_are_masked() {
+    fn secrets_are_masked_but_names_stay() {
         let (directory, mut found) = (tempfile::tempdir().unwrap(), Gather::default());
         found.tree(&json!({"password": "correct-horse"}));
         Timeline::new(Some(directory.path().into()), Secrets::of(found)).append("shop", &entry());
         let text = std::fs::read_to_string(directory.path().join(FILE_NAME)).unwrap();
-        assert!(text.contains("target") && !text.contains("horse"), "{text}");
+        assert!(
+            text.contains("correct-horse-host") && !text.contains("no correct"),
+            "{text}"
+        );
     }
 
     #[test]

@@ -5,31 +5,108 @@ use std::fmt;
 
 use banquet_sdk::Status;
 use banquet_sdk::monitor::Ending;
-use serde::{Serialize, Serializer};
-
-/// Linux gives ports from here on to programs that ask for any port.
-pub(crate) const FIRST_EPHEMERAL_PORT: u16 = 32768;
+pub(crate) use banquet_sdk_tools::monitor::FIRST_EPHEMERAL_PORT;
+use serde::{Deserialize, Serialize};
 
 /// A change of a member, and its condition afterwards.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct MemberChange {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MemberChange {
     pub member: String,
+    /// Timelines of d0ead41d have only its `text`.
+    #[serde(rename = "event")]
+    pub change: Change,
+    #[serde(rename = "change")]
+    pub text: String,
+    /// The start of the reading before, or 0.
+    pub since: u64,
+    /// The start of the reading that has shown it.
+    pub read_at: u64,
     pub status: Status,
     /// Its listening TCP ports, if they are measured.
     pub ports: Option<BTreeSet<u16>>,
+    /// Those of them that no other member can reach.
+    pub loopback_ports: BTreeSet<u16>,
     /// `None` until its `ready` has held once.
     pub ready: Option<bool>,
     pub restarts: u64,
     /// Whether its settings allow it to end.
     pub may_exit: bool,
-    /// Whether a step or a fault was acting on it.
+    /// Whether that is only because they do not say that it must keep running.
+    pub is_presumed_job: bool,
+    /// Whether its restart policy is on, or that of the owner of its network.
+    pub has_restart_policy: bool,
+    /// Whether the kitchen has destroyed it.
+    pub is_destroyed: bool,
+    /// Whether a step or a fault explains it. The verdict sets this and `is_healthy`.
     pub is_planned: bool,
     pub is_healthy: bool,
-    pub change: Change,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+impl Default for MemberChange {
+    fn default() -> Self {
+        Self {
+            member: String::new(),
+            change: Change::FirstSeen,
+            text: String::new(),
+            since: 0,
+            read_at: 0,
+            status: Status::Running,
+            ports: None,
+            loopback_ports: BTreeSet::new(),
+            ready: None,
+            restarts: 0,
+            may_exit: false,
+            is_presumed_job: false,
+            has_restart_policy: false,
+            is_destroyed: false,
+            is_planned: false,
+            is_healthy: false,
+        }
+    }
+}
+
+impl MemberChange {
+    pub(crate) fn is_off(&self) -> bool {
+        matches!(self.status, Status::Stopped | Status::Absent)
+    }
+
+    /// Whether it has ended like a job that has done its work.
+    pub(crate) fn is_finished(&self) -> bool {
+        self.may_exit && self.change == Change::Ended(Some(Ending::Exit(0)))
+    }
+}
+
+/// The way in which a step acts on a member. Of two at the same time, the greater one explains a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Means {
+    Check,
+    Provisioner,
+    Driver,
+    Fault(Harm),
+}
+
+/// The worst that a fault does to the programs of its member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Harm {
+    /// They keep all that they need, as under a short delay or with another time.
+    Slows,
+    /// They cannot rely on reaching their peers.
+    Cuts,
+    Freezes,
+    /// They lack memory or a working disk, and may end for that reason.
+    Starves,
+    /// The user has written the fault.
+    Any,
+    Kills,
+    SwitchesOff,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Change {
     FirstSeen,
     Started,
     Paused,
@@ -39,8 +116,8 @@ pub(crate) enum Change {
     PortOpened(u16),
     PortClosed {
         port: u16,
-        /// False for a listener that may be meant to end, such as that of `nc -l` in a test.
-        is_service: bool,
+        /// The number that it has accepted, or 0 if they are not counted.
+        connections: u64,
         /// Whether it certainly had no new client. Some servers listen anew after each one.
         was_idle: bool,
     },
@@ -48,6 +125,8 @@ pub(crate) enum Change {
     NotReady {
         /// Whether the steps have ended, and it has had time to recover.
         is_final: bool,
+        /// Whether it was started without waiting, and has not been `ready` since.
+        is_overdue: bool,
     },
 }
 
@@ -86,11 +165,5 @@ impl fmt::Display for Change {
             Self::Ready => f.write_str("was ready"),
             Self::NotReady { .. } => f.write_str("was no longer `ready`"),
         }
-    }
-}
-
-impl Serialize for Change {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
     }
 }

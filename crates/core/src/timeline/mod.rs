@@ -1,11 +1,20 @@
-//! What a run has observed, as plain data. The verdict reads it, and so do reports from its file.
+//! What a run has observed, as plain data that can be written and read back. The verdict, `explore` and
+//! the reports all use these types. Times are microseconds, and moments count from 1970, as in the file.
 
+pub(crate) mod checks;
 mod entry;
 mod file;
-pub(crate) mod members;
+mod graph;
+pub mod members;
+pub(crate) mod outline;
+mod reader;
 mod service;
-pub(crate) mod traffic;
+pub mod traffic;
+pub(crate) mod units;
 
-pub(crate) use entry::{Entry, Observed};
+pub use entry::{Entry, Observed};
+pub use file::FILE_NAME;
 pub(crate) use file::{Listener, Timeline};
-pub(crate) use service::{Availability, NamedOperation, Period, Repetitions, Unsteady};
+pub(crate) use graph::Graph;
+pub use reader::{Line, Reader, open};
+pub use service::{Availability, NamedOperation, Period, Repetitions, Unsteady};

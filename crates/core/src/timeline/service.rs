@@ -1,9 +1,9 @@
 //! What heartbeats and workloads have measured. Times are microseconds, and moments count from 1970.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub(crate) struct Period {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Period {
     pub began: u64,
     pub ended: u64,
 }
@@ -28,8 +28,8 @@ impl Period {
 }
 
 /// The measurements of a heartbeat or workload that has passed.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Availability {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Availability {
     pub began: u64,
     pub requests: u64,
     /// The longest time between two requests.
@@ -44,8 +44,8 @@ pub(crate) struct Availability {
 }
 
 /// Losses that went on for longer than `max_outage`, or until the end.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Unsteady {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Unsteady {
     /// The kind of operation of a workload.
     pub operation: Option<String>,
     #[serde(flatten)]
@@ -54,16 +54,16 @@ pub(crate) struct Unsteady {
     pub lost: u64,
 }
 
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct NamedOperation {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct NamedOperation {
     #[serde(flatten)]
     pub period: Period,
     pub text: String,
 }
 
 /// The measurements of a check that was repeated until it was steady.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct Repetitions {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Repetitions {
     pub began: u64,
     pub runs: u32,
     pub failures: u32,

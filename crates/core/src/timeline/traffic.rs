@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::monitor::Protocol;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The name of an instance, or `None` for the workstation.
-pub(crate) type Node = Option<String>;
+pub type Node = Option<String>;
 
 /// The traffic between two readings of all members. In a test with faults, a period ends whenever
 /// a fault or a check begins or ends.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct TrafficPeriod {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TrafficPeriod {
     pub began: u64,
     pub links: Vec<Link>,
     /// The members that have asked a name server.
@@ -20,14 +21,15 @@ pub(crate) struct TrafficPeriod {
     /// The members whose counts are incomplete.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub gaps: BTreeSet<(String, Gap)>,
-    /// Each client, server, protocol and port with a new attempt. The record has only their [`FlowTotal`].
-    #[serde(skip)]
+    /// Each client, server, protocol and port with a new attempt.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub ports: BTreeSet<(Node, String, Protocol, Option<u16>)>,
 }
 
 /// The packets in one direction. The counts are those of [`PacketCounts`](banquet_sdk::monitor::PacketCounts).
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct Link {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Link {
     pub from: Node,
     pub to: Node,
     pub packets: u64,
@@ -36,16 +38,16 @@ pub(crate) struct Link {
 }
 
 /// The queries of a member to name servers.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(crate) struct Lookups {
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Lookups {
     /// At a loopback address, where a container engine resolves the names of running members.
     pub local: u64,
     pub remote: u64,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Gap {
+pub enum Gap {
     /// It ran without counters.
     All,
     /// Its programs can talk to each other without a counted packet.
@@ -55,8 +57,8 @@ pub(crate) enum Gap {
 }
 
 /// All traffic of a client to one port of a server.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct FlowTotal {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FlowTotal {
     pub from: Node,
     pub to: Node,
     pub protocol: Protocol,
@@ -66,23 +68,43 @@ pub(crate) struct FlowTotal {
     pub refused: u64,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FaultClass {
+    /// It acts on packets between members.
+    Network,
+    /// Name servers do not answer.
+    Dns,
+    /// It acts on machines, processes or disks, or the user wrote it.
+    Machine,
+    /// Not a fault, but a heartbeat beside it claims that it causes no outage.
+    Converge,
+}
+
+fn machine() -> FaultClass {
+    FaultClass::Machine
+}
+
 /// One fault with its real length, and the packets that were exposed to it.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct FaultTotal {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FaultTotal {
     pub text: String,
-    pub class: &'static str,
+    #[serde(default = "machine")]
+    pub class: FaultClass,
     pub groups: Vec<Vec<String>>,
     pub began: u64,
     pub ended: Option<u64>,
     /// `None` if they were not measured.
     pub packets: Option<u64>,
+    #[serde(default)]
     pub links: Vec<Link>,
     #[serde(flatten)]
     pub properties: FaultProperties,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct FaultProperties {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FaultProperties {
     /// The index of its span in the evidence.
     #[serde(skip)]
     pub index: usize,
@@ -98,30 +120,14 @@ pub(crate) struct FaultProperties {
     /// Empty if it acts on all ports.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<u16>,
-    #[serde(skip)]
     pub is_tcp_only: bool,
     /// Whether it is a command of the workstation, which can act on anything.
     pub is_unconfined: bool,
 }
 
-/// The facts about a check that decide which packets can be its own.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CheckProperties {
-    /// Hashes of what it asks, and of the answer that it demands.
-    pub identity: Option<(u64, u64)>,
-    /// Whether it writes data and reads it back.
-    pub has_history: bool,
-    /// Whether periods begin and end with it.
-    pub is_delimited: bool,
-    /// Whether a part of it can run on the workstation, although it has a member.
-    pub uses_workstation: bool,
-    /// The instances whose addresses or ports it gets from expressions.
-    pub peers: Vec<String>,
-}
-
 /// A command of the workstation beside services whose host ports do not lead to the cluster.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct LocalTest {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct LocalTest {
     pub began: u64,
     /// Whether its text has the address of a member.
     pub names_member: bool,

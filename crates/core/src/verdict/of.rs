@@ -15,6 +15,23 @@ use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
 use crate::matrix::actions::Form;
 
 impl Verdict {
+    /// Its JSON, in which each part also has its `word`.
+    #[doc(hidden)]
+    pub fn to_json(&self, words: &record::StepWords, is_indented: bool) -> std::io::Result<String> {
+        let json = if is_indented {
+            serde_json::to_string_pretty(self)?
+        } else {
+            serde_json::to_string(self)?
+        };
+        let words = self.subjects.iter().flat_map(|subject| {
+            subject
+                .parts
+                .iter()
+                .map(|part| words.find(&subject.name, &part.step, &part.action))
+        });
+        record::insert_words(&json, words)
+    }
+
     /// Of what is known so far.
     pub fn of(progress: &Progress) -> Self {
         let run = &progress.run;

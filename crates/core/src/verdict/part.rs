@@ -36,6 +36,7 @@ pub enum Ended {
 
 /// A step, or an action outside of steps.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(transform = crate::event::describe_word)]
 pub struct Part {
     /// Counts what the subject has begun, from 0; tests name it.
     pub number: usize,
@@ -47,7 +48,8 @@ pub struct Part {
     pub block: bool,
     /// Text or name of the step, or the action's word.
     pub title: String,
-    /// What it does (`verify`, `kill`); of a block `concurrent`, `steps`, `during` or `rolling`.
+    /// The nearest of a fixed list of kinds, such as `verify` or `during`. Newer steps and keys give `fault`,
+    /// `run`, `exec` or `steps`; in JSON, `word` is exact.
     pub action: String,
     /// The member, where it is of one.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -123,6 +123,8 @@ impl Link {
                 .header("Host", &self.server)
                 .header("Content-Length", body.len());
             let request = head.body(Full::new(body)).map_err(broken)?;
+            let _call =
+                crate::trace::Call::begin(|| format!("{} to {}", request.method(), self.server));
             self.sender.ready().await.map_err(broken)?;
             let (head, body) = self
                 .sender
@@ -171,6 +173,8 @@ impl Link {
         limit: Duration,
     ) -> Result<Response<StreamedBody>> {
         let request = head.body(Full::new(body)).map_err(broken)?;
+        let _call =
+            crate::trace::Call::begin(|| format!("{} to {}", request.method(), self.server));
         let response = timeout(limit, self.sender.send_request(request))
             .await
             .map_err(|_| Error::timeout(format!("the answer of {}", self.server), limit))?

@@ -12,6 +12,7 @@ use super::ends::Ends;
 use crate::os::{self, Guarded};
 use crate::owner::Owner;
 use crate::scratch::Held;
+use crate::trace::Call;
 
 /// A process that was started, and what binds it to this one.
 pub struct Started {
@@ -28,6 +29,7 @@ pub struct Bond {
     _guarded: Guarded,
     /// Has the directory that `KITCHEN_TMP` names.
     _held: Option<Arc<Held>>,
+    _call: Option<Call>,
 }
 
 /// Sets `PATH` and `KITCHEN_TMP`, and starts `command` with `start`.
@@ -40,12 +42,24 @@ fn bind<C>(
     if let Some(held) = &held {
         command.env("KITCHEN_TMP", held.directory());
     }
+    let call = Call::begin(|| describe(&command));
     let (child, guarded) = start(command)?;
     let bond = Bond {
         _guarded: guarded,
         _held: held,
+        _call: call,
     };
     Ok((child, bond))
+}
+
+/// The program and its subcommand. Other arguments can be secrets.
+fn describe(command: &Command) -> String {
+    let command = command.as_std();
+    let first = command.get_args().next().and_then(|word| word.to_str());
+    match first.filter(|word| word.bytes().all(|letter| letter.is_ascii_lowercase())) {
+        Some(subcommand) => format!("process {} {subcommand}", command.get_program().display()),
+        None => format!("process {}", command.get_program().display()),
+    }
 }
 
 /// Starts `command` in a process group of its own. It is killed when the child is dropped.

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use banquet_sdk::{
     Connection, Context, Error, Finding, Identity, MemoryStore, Result, State, wording,
 };
-use banquet_sdk_tools::cleanup;
+use banquet_sdk_tools::{cleanup, trace};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use serde::de::DeserializeOwned;
@@ -96,6 +96,7 @@ impl Plugin {
     ) -> Result<Value> {
         let method = request.method();
         tracing::debug!(method, plugin = self.program.name, "request");
+        let _call = trace::Call::begin(|| format!("{method} of the plugin {}", self.program.name));
         cx.output.debug(|| format!("call {what}")).await;
         let mut message = v1_0::encode_request(self.hello.get(), &request)?;
         let exchange = async {

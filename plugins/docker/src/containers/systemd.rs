@@ -177,6 +177,15 @@ fn allow_hardened_units(host: &mut HostConfig) {
     }
 }
 
+/// Whether the container was created with `systemd: true`.
+pub fn is_configured(container: &ContainerInspectResponse) -> bool {
+    container
+        .args
+        .iter()
+        .flatten()
+        .any(|argument| argument.contains(FIND_INIT))
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, from_value, json};

@@ -1,6 +1,7 @@
 //! Puts the negotiated version of the API into each request, because bollard drops it. Without it, an
 //! engine that is newer than this program would answer in a format that it may not know.
 
+use banquet_sdk_tools::trace::Call;
 use bollard::{BollardRequest, Docker};
 use hyper::Uri;
 
@@ -13,11 +14,23 @@ pub fn modified(
     let prefix = format!("/v{}", docker.client_version());
     docker.clone().with_request_modifier(move |request| {
         let mut request = change(request);
+        trace(&mut request);
         if let Some(uri) = with_prefix(request.uri(), &prefix) {
             *request.uri_mut() = uri;
         }
         request
     })
+}
+
+/// bollard has no hook for responses. hyper drops this callback when the head of the response has arrived.
+fn trace(request: &mut BollardRequest) {
+    if let Some(call) =
+        Call::begin(|| format!("docker {} {}", request.method(), request.uri().path()))
+    {
+        hyper::ext::on_informational(request, move |_| {
+            let _running = &call;
+        });
+    }
 }
 
 /// None if the path has the prefix already.

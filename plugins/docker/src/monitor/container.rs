@@ -10,7 +10,7 @@ use bollard::models::{ContainerInspectResponse, ContainerState};
 use tokio::time::Instant;
 
 use super::{ending, network};
-use crate::containers::{boot, container, find};
+use crate::containers::{boot, container, find, systemd};
 use crate::driver::Docker;
 use crate::engine::client::{ASK_AGAIN, Engine};
 use crate::networks::reach::Destination;
@@ -62,6 +62,7 @@ impl Monitor for ContainerMonitor {
             return Ok(reading);
         };
         reading.status = status(&found);
+        reading.has_init = boot::has_init(&found) || systemd::is_configured(&found);
         reading.restarts = found.restart_count.unwrap_or_default().unsigned_abs();
         let finished_at = found.state.as_ref().and_then(|it| it.finished_at.clone());
         if finished_at != self.last_end.0 {

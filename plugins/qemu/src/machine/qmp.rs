@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::trace::Call;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
@@ -42,6 +43,7 @@ impl Monitor {
     }
 
     pub async fn call(&mut self, command: &'static str, arguments: Value) -> Result<Value> {
+        let _call = Call::begin(|| format!("qemu {command}"));
         self.send(command, arguments).await?;
         let mut last = Value::Null;
         for command in std::mem::take(&mut self.pending) {

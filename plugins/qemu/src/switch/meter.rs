@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::monitor::Protocol;
 use banquet_sdk_tools::links::rules::Direction;
+use banquet_sdk_tools::monitor::FIRST_EPHEMERAL_PORT;
 
 use super::packet::{Packet, Transport};
 use crate::network::addresses::{
@@ -20,7 +21,6 @@ const MAX_FLOWS: usize = 512;
 const MAX_PEERS: usize = 256;
 /// A member that answers an ARP request later than this was off or paused.
 const ARP_LIMIT: Duration = Duration::from_millis(250);
-const FIRST_EPHEMERAL_PORT: u16 = 32768;
 const DHCP_CLIENT_PORT: u16 = 68;
 
 #[derive(Default)]

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use banquet_core::timeline::traffic::FlowTotal;
 use banquet_core::verdict::Subject;
+use banquet_sdk::monitor::Protocol;
 
 use crate::report::html::health::incidents;
 use crate::report::html::markup::short_list;
-use crate::report::html::observations::{Flow, Tracks};
+use crate::report::html::observations::Tracks;
 use crate::report::text::short;
 
 /// Ports and faults that are named for one link or node.
@@ -34,7 +36,7 @@ pub struct Node<'a> {
 #[derive(Default)]
 pub struct Link<'a> {
     /// The most refused first, and then the most used.
-    flows: Vec<&'a Flow>,
+    flows: Vec<&'a FlowTotal>,
     pub attempts: u64,
     pub refused: u64,
     /// The number of each fault, and the packets that it hit here.
@@ -182,11 +184,11 @@ impl Link<'_> {
     }
 }
 
-fn port_name(flow: &Flow) -> String {
+fn port_name(flow: &FlowTotal) -> String {
     let port = flow.port.map_or("other ports".into(), |it| it.to_string());
-    match flow.protocol.as_str() {
-        "tcp" => port,
-        protocol => format!("{port}/{protocol}"),
+    match flow.protocol {
+        Protocol::Tcp => port,
+        protocol => format!("{port}/{protocol:?}").to_lowercase(),
     }
 }
 

@@ -7,11 +7,12 @@ mod matrix;
 
 use std::collections::BTreeMap;
 
+use banquet_core::timeline::traffic::FaultTotal;
 use banquet_core::verdict::{Subject, Verdict};
 use maud::{Markup, html};
 
 use super::markup::{Clock, Text, moment, section, short_list, took};
-use super::observations::{Fault, Observations, Tracks};
+use super::observations::{Observations, Tracks};
 use map::{MAX_DETAILS, Map, packets};
 
 /// Enough for all links between 50 members and the workstation.
@@ -86,7 +87,7 @@ fn not_measured(map: &Map<'_>) -> Markup {
     }
 }
 
-fn fault_table(faults: &[Fault], clock: Clock) -> Markup {
+fn fault_table(faults: &[FaultTotal], clock: Clock) -> Markup {
     let rows = faults.iter().enumerate().map(|(index, fault)| {
         let length = fault
             .ended

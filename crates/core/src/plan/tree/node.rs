@@ -106,6 +106,16 @@ impl StepNode {
         }
     }
 
+    /// The word with which the file has it. For a fault of the user, that is its name.
+    pub fn word(&self) -> &str {
+        match self {
+            Self::Step(step) if step.form().sets_faults && step.form().is_line() => {
+                step.text.split(' ').next().unwrap_or_default()
+            }
+            _ => self.form().word,
+        }
+    }
+
     pub fn options(&self) -> &StepOptions {
         match self {
             Self::Step(step) => &step.options,

@@ -72,12 +72,12 @@ impl<'a> EvidenceService<'a> {
     pub fn was_fault_in_force(self, periods: &[Period]) -> bool {
         self.job
             .recorder
-            .read(|evidence, _| stalls::hit_a_fault(periods, evidence))
+            .read(|evidence| stalls::hit_a_fault(periods, evidence))
     }
 
     /// What else has happened since a heartbeat or workload `began`.
     pub fn circumstances(self, began: u64) -> Circumstances {
-        let healed = self.job.recorder.read(|evidence, _| {
+        let healed = self.job.recorder.read(|evidence| {
             let faults = evidence
                 .faults
                 .iter()
@@ -94,7 +94,7 @@ impl<'a> EvidenceService<'a> {
     /// The steps that have disturbed the cluster, without the faults that were over when an observer `began`.
     pub fn disturbances(self, began: u64) -> Vec<Begun> {
         let mut steps = self.job.ledger.begun();
-        self.job.recorder.read(|evidence, _| {
+        self.job.recorder.read(|evidence| {
             steps.retain(|step| {
                 let spans = || {
                     evidence
@@ -112,7 +112,7 @@ impl<'a> EvidenceService<'a> {
 
     /// Whether this run has set a fault on `instance`, other than one of the network.
     pub fn has_disturbed(self, instance: &str) -> bool {
-        self.job.recorder.read(|evidence, _| {
+        self.job.recorder.read(|evidence| {
             evidence
                 .faults
                 .iter()
@@ -122,8 +122,8 @@ impl<'a> EvidenceService<'a> {
 
     /// The observations of all steps since `moment` for which `select` has a value.
     pub fn select_since<T>(self, moment: u64, select: impl Fn(&Observed) -> Option<T>) -> Vec<T> {
-        self.job.recorder.read(|_, timeline| {
-            let recent = timeline.iter().filter(|it| it.at >= moment);
+        self.job.recorder.read(|evidence| {
+            let recent = evidence.entries.iter().filter(|it| it.at >= moment);
             recent.filter_map(|it| select(&it.observed)).collect()
         })
     }

@@ -17,7 +17,8 @@ use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::link_effect::LinkEffect;
-use crate::state::Damage;
+use crate::state::{Damage, Impact, Site};
+use crate::timeline::members::Harm;
 use crate::verdict::rules::Viewpoint;
 
 #[async_trait]
@@ -92,6 +93,18 @@ pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
     /// Whether it is refused for a service without a shell, before it is stored.
     fn needs_shell(&self) -> bool {
         self.uses_commands()
+    }
+
+    /// Decides which changes of its members the verdict excuses while it is in force.
+    fn harm(&self) -> Harm {
+        match self.impact() {
+            _ if self.freezes() => Harm::Freezes,
+            Impact::Off | Impact::Paused => Harm::SwitchesOff,
+            Impact::Links => self.link_effect().unwrap_or_default().harm(),
+            Impact::At(Site::Processes) => Harm::Kills,
+            Impact::At(Site::Load | Site::System) => Harm::Starves,
+            Impact::At(Site::Member | Site::Workstation) => Harm::Any,
+        }
     }
 
     /// For a fault of links: its part in the rules of its members.

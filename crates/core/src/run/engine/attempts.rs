@@ -19,7 +19,7 @@ use super::scope::{Enough, Scope, sleep};
 use super::stalled::blame_stall;
 use super::step::{perform, prepare_watchers};
 use crate::event::{Cause, EventKind, Place};
-use crate::matrix::{FailureReason, Repeat, StepOptions, TimeLimit};
+use crate::matrix::{FailureReason, Repeat, StepOptions, TimeLimit, WarningCode};
 use crate::outcome::{Failure, FailureKind, Outcome};
 use crate::plan::title::title;
 use crate::plan::tree::StepNode;
@@ -31,6 +31,7 @@ use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::mistake::is_mistake;
 use crate::run::observers::observe::observe_check;
+use crate::timeline::Observed;
 use crate::verdict::rules::Fact;
 use crate::verdict::text::OTHER_REASON;
 
@@ -106,11 +107,24 @@ impl<'a> Tries<'a> {
 
     /// All rounds and attempts, and what comes of them.
     async fn run(self, scope: &Scope) -> Outcome {
-        let (started, began) = (Instant::now(), self.job.clock.now());
+        // The verdict must know exactly which changes such a step covers.
+        let covers_changes = self
+            .options
+            .accepted_warnings
+            .contains(&WarningCode::MemberDown);
+        if covers_changes {
+            checkpoints::read_members(self.job).await;
+        }
+        let started = Instant::now();
+        let began = self.job.clock.now();
         let ended = match self.options.repeat {
             Some(repeat) => self.rounds(repeat, scope).await,
             None => self.attempts(&self.title, scope).await,
         };
+        if covers_changes {
+            checkpoints::read_members(self.job).await;
+            self.job.record(&scope.step, Observed::StepEnded { began });
+        }
         let outcome = match ended {
             Ok(()) => match left_out(self.node) {
                 [] => Outcome::Passed,
@@ -125,7 +139,7 @@ impl<'a> Tries<'a> {
             // The test that has requested a check uses its result, so a failure is evidence too.
             (Outcome::Allowed(_), _) if RequestedFaults::current().is_some() => {}
             (Outcome::Allowed(_), node) if node.checks() => {
-                self.job.recorder.discard_attempt(&scope.step, began);
+                self.job.record(&scope.step, Observed::Discarded { began });
                 self.job
                     .recorder
                     .add_fact(&scope.step, Fact::AllowedFailure);
@@ -180,7 +194,7 @@ impl<'a> Tries<'a> {
                         failure: failure.clone().into(),
                     };
                     last = Some(failure);
-                    self.job.recorder.discard_attempt(&scope.step, began);
+                    self.job.record(&scope.step, Observed::Discarded { began });
                     self.job.send(retried).await;
                     attempt += 1;
                     // What is cancelled between two attempts has failed all the same.

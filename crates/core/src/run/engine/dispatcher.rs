@@ -114,7 +114,8 @@ async fn run(
                 kitchen.record_directory(&id, options, control),
                 secrets.clone(),
             )
-            .with_listener(control.timeline_listener.clone()),
+            .with_listener(control.timeline_listener.clone())
+            .into(),
             id,
             started: Instant::now(),
             command: plan.command,

@@ -152,13 +152,23 @@ impl<'a> Executor<'a> {
         if matches!(run.command, Command::Test | Command::Verify) {
             self.record_unprepared_members();
         }
-        let judgement = job.recorder.read(|evidence, timeline| {
-            rules::judge_timeline(job.task, evidence, timeline, run.options.gate)
+        let span = tracing::debug_span!("verdict", subject = job.task.subject.name());
+        let decision = span.in_scope(|| {
+            job.recorder
+                .read(|evidence| rules::decide(evidence, run.options.gate))
         });
+        let judged = Observed::Judged {
+            lines: job.recorder.read(|evidence| evidence.count),
+            has_failed: decision.failure.is_some(),
+        };
+        job.record(&[], judged);
+        for note in decision.notes {
+            job.note(&Scope::new(&run.stop.now), note).await;
+        }
         run.sink
-            .report_weak_passes(job.task.subject.name(), &judgement.warnings)
+            .report_weak_passes(job.task.subject.name(), &decision.warnings)
             .await;
-        judgement.failure.map_or(Ok(()), Err)
+        decision.failure.map_or(Ok(()), Err)
     }
 
     /// Reads the states, because an earlier run may have created the machines.
@@ -269,6 +279,8 @@ impl<'a> Executor<'a> {
         if self.needs_test() {
             return Err(self.no_test());
         }
+        let message = self.no_test().message;
+        self.job.record(&[], Observed::Tolerated { message });
         // A plan of `verify` warns of it beforehand.
         if !self.job.task.checks() && self.job.run.command == Command::Test {
             self.job.warn(&self.no_test().message).await;

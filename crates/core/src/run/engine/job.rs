@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Driver, Modules, Placement, Target};
+use banquet_sdk_tools::trace::Call;
 use futures::StreamExt;
 use tokio::time::Instant;
 
@@ -15,6 +16,7 @@ use crate::event::{Cause, EventKind, Place};
 use crate::expression::Vocabulary;
 use crate::matrix::{ActionKind, Instance, Kind};
 use crate::outcome::{Failure, Outcome};
+use crate::plan::outline::record_outline;
 use crate::plan::tree::{Item, Step, StepNode, Task};
 use crate::plan::{self, NamedPorts, made_otherwise};
 use crate::registry::Registry;
@@ -37,7 +39,7 @@ use crate::run::observers::stalls::Stalls;
 use crate::run::reuse::journal::Journal;
 use crate::run::services::table::ServiceTable;
 use crate::state::{ClusterRecord, Error, Impact, Lock, Project};
-use crate::timeline::{Entry, Observed};
+use crate::timeline::Observed;
 
 /// Why something was ended that did not fail itself.
 pub(crate) const BESIDE: &str = "ended with what ran beside it";
@@ -59,7 +61,7 @@ pub(crate) struct Job<'a> {
     pub journal: Journal,
     pub clock: Clock,
     pub stalls: Stalls,
-    pub recorder: Recorder,
+    pub recorder: Arc<Recorder>,
     pub monitor: ClusterMonitor,
     pub log_marks: LogMarks,
     pub baselines: Baselines,
@@ -166,6 +168,12 @@ impl<'a> Job<'a> {
             members.named_ports = NamedPorts::of_instance(instance);
         }
         let clock = Clock::start();
+        let recorder = Arc::new(Recorder::new(
+            clock,
+            run.timeline.clone(),
+            task.subject.name(),
+        ));
+        record_outline(task, &mut |step, observed| recorder.record(step, observed));
         let job = Self {
             run,
             task,
@@ -180,11 +188,12 @@ impl<'a> Job<'a> {
                 destroys,
                 clock,
                 run.read_fault,
-            )?,
+            )?
+            .with_recorder(recorder.clone()),
             addresses: AddressBook::default(),
             clock,
             stalls: Stalls::start(clock),
-            recorder: Recorder::new(clock),
+            recorder,
             monitor: ClusterMonitor::default(),
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),
@@ -272,7 +281,15 @@ impl<'a> Job<'a> {
             action,
         })
         .await;
+        let call = Call::begin(|| {
+            format!(
+                "{} of {}",
+                action.word(),
+                place.instance.as_ref().unwrap_or(&place.subject)
+            )
+        });
         let result = work.await;
+        drop(call);
         let outcome = result.clone().map_or_else(on_failure, |()| Outcome::Passed);
         let duration = started.elapsed();
         self.send(EventKind::ActionFinished {
@@ -436,13 +453,7 @@ impl<'a> Job<'a> {
 
     /// Adds an observation to the timeline, for its file and for the verdict.
     pub fn record(&self, step: &[usize], observed: Observed) {
-        let entry = Entry {
-            at: self.clock.now(),
-            step: step.to_vec(),
-            observed,
-        };
-        self.run.timeline.append(self.task.subject.name(), &entry);
-        self.recorder.add_entry(entry);
+        self.recorder.record(step, observed);
     }
 
     /// Says what is done to the subject as a whole.

@@ -18,8 +18,7 @@ pub(super) fn record_stalls(job: &Job<'_>, step: &[usize]) {
             step: step.to_vec(),
             observed: Observed::Stall { began },
         };
-        job.run.timeline.append(job.task.subject.name(), &entry);
-        job.recorder.add_entry(entry);
+        job.recorder.add(entry);
     }
 }
 
@@ -46,7 +45,7 @@ pub(crate) fn blame_stall(
     };
     let stalled = job
         .recorder
-        .read(|evidence, _| attempt.find_stalled_time(job.task, evidence, &all));
+        .read(|evidence| attempt.find_stalled_time(evidence, &all));
     stalls::blame(failure, stalled)
 }
 

@@ -20,6 +20,7 @@ use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::pipefail::explain_pipefail;
 use crate::run::services::health::explain_failure;
+use crate::timeline::Observed;
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
 /// its state have the last word.
@@ -44,6 +45,9 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         mark_before_restart(job, member, scope).boxed().await;
     }
     let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
+    if step.form().removes_member || step.form().stops_all_members || step.form().installs_host {
+        checkpoints::before_removal(job, step).boxed().await;
+    }
     let began = job.clock.now();
     let behavior = step.action.executor();
     let cx = StepContext { job, step, scope };
@@ -55,8 +59,8 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         Some(command) => perform_on_workstation(behavior, command, cx).boxed().await,
         None => perform_action(behavior, cx).await,
     };
-    if let Some(span) = span {
-        job.recorder.converge_ended(span);
+    if let Some(index) = span {
+        job.record(&scope.step, Observed::SpanEnded { index });
     }
     // A step that is cut off ends at the same time as the workload beside it.
     if is_change && !scope.cancel.is_cancelled() {

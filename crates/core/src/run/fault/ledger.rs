@@ -4,8 +4,8 @@
 
 use std::borrow::Borrow;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use jiff::Timestamp;
 
@@ -13,7 +13,10 @@ use super::requested::RequestedFaults;
 use crate::run::fault::entry::{LedgerEntry, ReadFault};
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
+use crate::run::observers::recorder::Recorder;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, HeldFaults, Site};
+use crate::timeline::Observed;
+use crate::timeline::members::Means;
 pub(in crate::run) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
@@ -28,6 +31,7 @@ pub(crate) struct Ledger {
     /// The faults of `record`.
     entries: Mutex<Vec<LedgerEntry>>,
     read_fault: ReadFault,
+    recorder: Option<Arc<Recorder>>,
     /// The faults of this run, in the order in which they were set.
     begun: Mutex<Vec<Begun>>,
     /// Numbers of the faults that are being undone.
@@ -85,6 +89,7 @@ impl Ledger {
             clock,
             entries: Mutex::new(record.broken.iter().cloned().map(read_fault).collect()),
             read_fault,
+            recorder: None,
             record: Mutex::new(record),
             begun: Mutex::default(),
             undoing: Mutex::default(),
@@ -113,14 +118,41 @@ impl Ledger {
         record.write(kitchen, cluster)
     }
 
+    /// Tells the timeline for how long each fault is in the ledger.
+    pub fn with_recorder(mut self, recorder: Arc<Recorder>) -> Self {
+        self.recorder = Some(recorder);
+        for entry in self.broken() {
+            self.record_action(&entry, true);
+        }
+        self
+    }
+
     fn update_entries(&self, stored: &[Broken]) {
         let mut entries = locked(&self.entries);
-        let known = std::mem::take(&mut *entries);
+        let mut former = std::mem::take(&mut *entries);
         for broken in stored {
-            entries.push(match known.iter().find(|entry| entry.stored == *broken) {
-                Some(entry) => entry.clone(),
-                None => (self.read_fault)(broken.clone()),
-            });
+            if let Some(index) = former.iter().position(|entry| entry.stored == *broken) {
+                entries.push(former.remove(index));
+            } else {
+                let entry = (self.read_fault)(broken.clone());
+                self.record_action(&entry, true);
+                entries.push(entry);
+            }
+        }
+        for entry in &former {
+            self.record_action(entry, false);
+        }
+    }
+
+    fn record_action(&self, entry: &LedgerEntry, has_begun: bool) {
+        let members = entry.groups.concat();
+        let means = Means::Fault(entry.fault.harm());
+        match &self.recorder {
+            Some(recorder) if has_begun => {
+                recorder.record(&[], Observed::ActionBegan { members, means })
+            }
+            Some(recorder) => recorder.record(&[], Observed::ActionEnded { members, means }),
+            None => {}
         }
     }
 

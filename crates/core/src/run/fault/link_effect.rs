@@ -1,10 +1,16 @@
 //! The effect of one network fault. `rules` combines those of all faults into the links of a member.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::time::Duration;
 
 use banquet_sdk::link_control::Effect;
 use banquet_sdk::{Delay, Filter};
 use serde::{Deserialize, Serialize};
+
+use crate::timeline::members::Harm;
+
+/// With such a delay, a service can take its peers for dead.
+const LONG_DELAY: Duration = Duration::from_millis(500);
 
 #[derive(Default)]
 pub(crate) struct LinkEffect {
@@ -26,6 +32,19 @@ pub(crate) struct LinkEffect {
 }
 
 impl LinkEffect {
+    pub fn harm(&self) -> Harm {
+        let is_late = self
+            .delay
+            .is_some_and(|delay| delay.by + delay.jitter >= LONG_DELAY);
+        let loses_packets = self.filter_action().is_some()
+            || matches!(self.filter, Some(Filter::Dns | Filter::Corrupt(_)));
+        if is_late || loses_packets {
+            Harm::Cuts
+        } else {
+            Harm::Slows
+        }
+    }
+
     /// Whether it delays, duplicates, reorders or corrupts packets.
     pub fn disturbs(&self) -> bool {
         self.delay.is_some() || self.filter.is_some_and(|it| it != Filter::Dns)

@@ -21,8 +21,8 @@ impl FaultTarget<'_> {
             return;
         };
         let message = format!("`{}` on {}: {reason}", self.text, member.instance.name);
-        let is_known = job.recorder.read(|_, timeline| {
-            timeline.iter().any(|it| {
+        let is_known = job.recorder.read(|evidence| {
+            evidence.entries.iter().any(|it| {
                 it.step == step
                     && matches!(&it.observed, Observed::FaultIneffective { message: known, .. } if *known == message)
             })

@@ -19,8 +19,10 @@ use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::monitor::checkpoints;
+use crate::run::monitor::checkpoints::Intervention;
 use crate::run::services::faults::affected_groups;
 use crate::state::{Impact, Site};
+use crate::timeline::members::Means;
 
 /// Returns the numbers of the entries that stay in the ledger.
 pub(in crate::run) async fn set_fault(
@@ -38,12 +40,12 @@ pub(in crate::run) async fn set_fault(
     if fault.persistence() == Persistence::Repair {
         checkpoints::delimit_fault(job).await;
     } else {
-        checkpoints::before_fault(job).await;
+        Box::pin(checkpoints::before_fault(job, fault, groups)).await;
     }
     if fault.impact().is_links() {
         return Ok(vec![break_links(job, text, fault, groups, scope).await?]);
     }
-    let _changing = checkpoints::intervene(job, groups.iter().flatten().copied());
+    let _changing = Intervention::begin(job, groups.concat(), Means::Fault(fault.harm()));
     let mut work = Vec::new();
     for member in groups.iter().flatten() {
         let machine = Machine::new(job, member, scope);

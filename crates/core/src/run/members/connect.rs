@@ -75,7 +75,11 @@ async fn connect_to_machine(
     }
     let place = job.place(&work.instance, scope);
     let log = Box::new(Printed::new(&job.run.sink, place, scope));
-    Ok(Arc::new(Logged { connection, log }))
+    Ok(Arc::new(Logged {
+        connection,
+        log,
+        instance: work.instance.name.clone(),
+    }))
 }
 
 /// The member's shared connection, outside of an action.

@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result};
+use banquet_sdk_tools::trace::Call;
 
 /// Input and variables of commands are left out: secrets travel there.
 pub(crate) struct Logged {
     pub connection: Arc<dyn Connection>,
     pub log: Box<dyn Output>,
+    pub instance: String,
 }
 
 #[async_trait]
@@ -22,6 +24,7 @@ impl Connection for Logged {
         self.log
             .debug(|| format!("run on the machine: {}", exec.command))
             .await;
+        let _call = Call::begin(|| format!("command on {}", self.instance));
         let status = self.connection.exec(exec, output).await?;
         self.log.debug(|| format!("exit code {}", status.0)).await;
         Ok(status)
@@ -43,6 +46,7 @@ impl Connection for Logged {
                 .debug(|| format!("upload {} to {remote}", local.display()))
                 .await;
         }
+        let _call = Call::begin(|| format!("upload to {}", self.instance));
         self.connection.upload(locals, remote).await
     }
 
@@ -52,6 +56,7 @@ impl Connection for Logged {
                 .debug(|| format!("download {remote} to {}", local.display()))
                 .await;
         }
+        let _call = Call::begin(|| format!("download from {}", self.instance));
         self.connection.download(remotes, local).await
     }
 

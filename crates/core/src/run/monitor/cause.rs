@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use banquet_sdk::monitor::Ending;
 use banquet_sdk::{Exec, Shell, wording};
 use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
@@ -13,7 +12,7 @@ use tokio::time::{Instant, timeout};
 use super::readiness::probe_all;
 use super::state::{Depth, READ_LIMIT};
 use super::traffic::Refusal;
-use crate::matrix::Cluster;
+use super::units::read_units;
 use crate::outcome::{Failure, FailureKind};
 use crate::plan::DestroyPolicy;
 use crate::run::engine::context::quiet_context;
@@ -24,8 +23,8 @@ use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
 use crate::run::observers::log_marking::awaited_logs;
 use crate::timeline::members::Change;
-use crate::verdict::rules::members::{Incident, attribute_failure, list_incidents, suite_of};
-use crate::verdict::rules::{Evidence, FaultClass};
+use crate::verdict::rules::evidence::Evidence;
+use crate::verdict::rules::members::{attribute_failure, is_cause_of_failure, list_unit_failures};
 use crate::verdict::text::count_of;
 
 const SHOWN_FINDINGS: usize = 6;
@@ -40,12 +39,17 @@ const LOG_LIMIT: Duration = Duration::from_secs(5);
 const READ_TAIL: &str = r#"[ ! -d "$FILE" ] || FILE=$FILE/$(ls -t "$FILE" | head -n 1)
 [ -f "$FILE" ] && echo "$FILE" && { echo; tail -c 16384 "$FILE"; } | tail -c 16384 | tail -n +2 | tail -n "$COUNT""#;
 
+/// Prints the last lines of the programs of `$UNIT`, without those of systemd about it.
+const READ_JOURNAL: &str = r#"set -- journalctl --quiet --no-pager --output cat --lines "$COUNT" "_SYSTEMD_UNIT=$UNIT"
+{ [ "$(id -u)" != 0 ] && sudo -n "$@"; } 2>/dev/null || "$@""#;
+
 /// The title and the last lines of each.
 type Logs = Vec<(String, Vec<String>)>;
 
 /// One line of the explanation, and the instance that it is about.
 struct Finding {
     instance: String,
+    unit: Option<String>,
     text: String,
 }
 
@@ -58,9 +62,9 @@ pub(crate) async fn explain(
 ) -> Failure {
     let is_wanted =
         job.monitor.is_active() && failure.may_pass() && !job.run.stop.soon.is_cancelled();
-    let Some(cluster) = job.task.cluster.as_ref().filter(|_| is_wanted) else {
+    if !is_wanted {
         return failure;
-    };
+    }
     // A gate fails at no particular moment.
     let is_weak_pass = failure.kind == FailureKind::WeakPass;
     let failed_at = (!is_weak_pass).then(|| job.clock.now());
@@ -69,15 +73,10 @@ pub(crate) async fn explain(
         return failure;
     }
     let refusals = examine(job, is_weak_pass).await;
-    let (mut failure, findings) = job.recorder.read(|evidence, timeline| {
-        let member = member.map(|it| it.instance.name.as_str());
-        let mut incidents = list_incidents(timeline);
-        incidents.retain(|it| is_relevant(it, evidence, began));
-        let findings = list_findings(cluster, incidents, refusals, (began, failed_at));
-        (
-            attribute_failure(cluster, timeline, member, failure),
-            findings,
-        )
+    let (mut failure, findings) = job.recorder.read(|evidence| {
+        let member = member.map(|member| member.instance.name.as_str());
+        let findings = list_findings(evidence, refusals, (began, failed_at));
+        (attribute_failure(evidence, member, failure), findings)
     });
     if let Some(faults) = failed_at
         .filter(|_| failure.verdict)
@@ -123,38 +122,16 @@ async fn examine(job: &Job<'_>, is_complete: bool) -> Vec<Refusal> {
     let refusals = job.monitor.tracks().traffic.list_refusals();
     let mut examined_at = job.monitor.examined_at.lock().await;
     if !is_complete && examined_at.is_none_or(|it| it < asked_at) {
+        read_units(job, job.members.iter().collect()).await;
         probe_all(job).await;
         *examined_at = Some(Instant::now());
     }
     refusals
 }
 
-/// Leaves out what was over before the failed step, and what the file itself says.
-fn is_relevant(incident: &Incident<'_>, evidence: &Evidence, began: u64) -> bool {
-    let state = incident.state;
-    let is_fault = || {
-        evidence.faults.iter().any(|span| {
-            span.class == FaultClass::Machine
-                && span.concerns(&state.member)
-                && span.until.is_none_or(|it| it >= incident.at)
-        })
-    };
-    match state.change {
-        Change::PortClosed {
-            is_service: false, ..
-        } => false,
-        Change::Ended(Some(Ending::Exit(0))) if state.may_exit => false,
-        change if state.is_planned => {
-            incident.end.is_none() && !change.is_from_outside() && !is_fault()
-        }
-        Change::Ended(_) | Change::Restarted(_) => true,
-        _ => incident.is_breakdown(evidence) || incident.end.is_none_or(|(end, _)| end > began),
-    }
-}
-
 fn list_findings(
-    cluster: &Cluster,
-    mut incidents: Vec<Incident<'_>>,
+    evidence: &Evidence,
+
     refusals: Vec<Refusal>,
     (began, failed_at): (u64, Option<u64>),
 ) -> Vec<Finding> {
@@ -167,8 +144,9 @@ fn list_findings(
     }
     // Of a change that repeats itself, the last one is shown. The earliest surprise comes first.
     let mut seen = HashSet::new();
-    incidents.reverse();
-    incidents.retain(|it| seen.insert(it.describe(cluster)));
+    let mut incidents: Vec<_> = evidence.members.incidents.iter().rev().collect();
+    incidents.retain(|incident| is_cause_of_failure(incident, evidence, began));
+    incidents.retain(|it| seen.insert(it.describe(evidence)));
     incidents.sort_by_key(|it| {
         (
             matches!(it.state.change, Change::NotReady { .. }),
@@ -178,7 +156,7 @@ fn list_findings(
     });
     let mut findings = Vec::new();
     for incident in incidents {
-        let (instance, mut text) = (incident.state.member.clone(), incident.describe(cluster));
+        let (instance, mut text) = (incident.state.member.clone(), incident.describe(evidence));
         let tenths = failed_at.map_or(0, |it| it.saturating_sub(incident.at)) / 100_000;
         if incident.state.is_planned && !matches!(incident.state.change, Change::NotReady { .. }) {
             text += " during or just after a step on it";
@@ -192,31 +170,46 @@ fn list_findings(
         if let Change::PortClosed { port, .. } = incident.state.change
             && let Some(refusals) = by_port.remove(&(instance.clone(), port))
         {
-            text += &format!("; {}", describe_refusals(cluster, &refusals, "there"));
+            text += &format!("; {}", describe_refusals(evidence, &refusals, "there"));
         }
-        findings.push(Finding { instance, text });
+        findings.push(Finding {
+            instance,
+            unit: None,
+            text,
+        });
+    }
+    for failed in list_unit_failures(evidence) {
+        findings.push(Finding {
+            instance: failed.member.into(),
+            unit: failed.unit.map(String::from),
+            text: failed.text,
+        });
     }
     for ((instance, port), mut refusals) in by_port {
         // The failure itself tells of a refusal that the kitchen or a local test has met.
         refusals.retain(|it| it.last_at > began && it.client.is_some());
         if !refusals.is_empty() {
             let text = describe_refusals(
-                cluster,
+                evidence,
                 &refusals,
-                &format!("on port {port} of {}", suite_of(cluster, &instance)),
+                &format!("on port {port} of {}", evidence.plan.suite_of(&instance)),
             );
-            findings.push(Finding { instance, text });
+            findings.push(Finding {
+                instance,
+                unit: None,
+                text,
+            });
         }
     }
     findings
 }
 
-fn describe_refusals(cluster: &Cluster, refusals: &[Refusal], place: &str) -> String {
+fn describe_refusals(evidence: &Evidence, refusals: &[Refusal], place: &str) -> String {
     let texts = refusals.iter().rev().take(SHOWN_CLIENTS).map(|refusal| {
         let client = refusal
             .client
             .as_ref()
-            .map_or("the workstation", |it| suite_of(cluster, it));
+            .map_or("the workstation", |it| evidence.plan.suite_of(it));
         match refusal.count {
             1 => format!("{client} was refused {place} once"),
             count => format!("{client} was refused {place} {count} times"),
@@ -247,7 +240,17 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
             .take(SHOWN_MEMBERS),
     );
     for member in &members {
-        hints.extend(describe_logs(job, member, read_output(job, member), failure).await);
+        let own = findings
+            .iter()
+            .filter(|finding| finding.instance == member.instance.name);
+        hints.extend(
+            match own.filter_map(|finding| finding.unit.as_ref()).min() {
+                Some(unit) => {
+                    describe_logs(job, member, read_journal(job, member, unit), failure).await
+                }
+                None => describe_logs(job, member, read_output(job, member), failure).await,
+            },
+        );
         hints.extend(describe_logs(job, member, read_files(job, member), failure).await);
     }
     if let Some(member) = members.first().filter(|it| can_run_commands(job, it)) {
@@ -325,6 +328,20 @@ async fn read_output(job: &Job<'_>, member: &Member) -> Logs {
         logs.push((format!("the output of {}", instance.suite), lines));
     }
     logs
+}
+
+async fn read_journal(job: &Job<'_>, member: &Member, unit: &str) -> Logs {
+    let Ok(runner) = Runner::new(job, Some(member), &Scope::new(&job.run.stop.soon)).await else {
+        return Vec::new();
+    };
+    let exec = Exec::new(READ_JOURNAL)
+        .var("UNIT", unit)
+        .var("COUNT", SHOWN_LINES.to_string());
+    let text = runner.ask(exec, LOG_LIMIT).await.unwrap_or_default();
+    vec![(
+        format!("the journal of {unit}"),
+        text.lines().map(String::from).collect(),
+    )]
 }
 
 /// The files that `collect` and waits name.

@@ -10,11 +10,13 @@ use futures::FutureExt;
 use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
-use super::state::{Depth, Intervention, Means, READ_LIMIT};
+use super::state::{Depth, Faults, READ_LIMIT};
+use super::units::read_units;
 use crate::matrix::Kind;
 use crate::outcome::Failure;
 use crate::plan::tree::{Step, StepNode};
 use crate::plan::{Command, DestroyPolicy, Persistence, Request, Subject};
+use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::PeerSet;
@@ -22,7 +24,9 @@ use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
 use crate::run::services::health::is_service;
 use crate::state::{Impact, Site};
-use crate::timeline::traffic::FaultProperties;
+use crate::timeline::Observed;
+use crate::timeline::members::Means;
+use crate::timeline::traffic::{FaultClass, FaultProperties};
 
 /// With the value `off`, nothing is measured.
 const SWITCH_VARIABLE: &str = "KITCHEN_MONITOR";
@@ -79,6 +83,7 @@ pub(crate) async fn with_monitor(
 pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     let monitor = &job.monitor;
     monitor.tracks().step = vec![number];
+    monitor.tracks().step_starts.push((job.clock.now(), number));
     if monitor.started.is_cancelled() || !monitor.tracks().is_enabled {
         return;
     }
@@ -90,21 +95,18 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
             .any(|node| node.has(&|step| is_wanted(step)))
     };
     // An exploration needs the traffic of each check, even without a fault.
-    let has_faults = has(&|step| step.form().sets_faults) || job.run.control.is_exploration();
-    let expects_faults = has_faults || has(&|step| can_request_faults(job, step));
-    open_monitors(
-        job,
-        if expects_faults {
-            Effort::High
+    let (faults, effort) =
+        if has(&|step| step.form().sets_faults) || job.run.control.is_exploration() {
+            (Faults::Certain, Effort::High)
+        } else if has(&|step| can_request_faults(job, step)) {
+            (Faults::Possible, Effort::High)
         } else {
-            Effort::Low
-        },
-    )
-    .await;
-    monitor.tracks().expects_faults = expects_faults;
-    monitor.tracks().has_faults = has_faults;
+            (Faults::None, Effort::Low)
+        };
+    open_monitors(job, effort).await;
+    monitor.tracks().faults = faults;
     monitor.started.cancel();
-    if has_faults {
+    if faults == Faults::Certain {
         monitor.read(Depth::Monitors, READ_LIMIT).await;
     } else {
         monitor.request(Depth::Monitors);
@@ -165,33 +167,90 @@ pub(crate) fn intervene_by_step<'a>(job: &'a Job<'_>, step: &Step) -> Option<Int
         _ if step.checks() && !form.provisions => Means::Check,
         _ => Means::Driver,
     };
-    let instances = Vec::from_iter(member.map(|it| it.instance.name.as_str()));
-    Some(Intervention::begin(
-        &job.monitor,
-        job.clock,
-        instances,
-        means,
-    ))
+    Intervention::begin(job, member, means)
 }
 
 /// Whether `step` may wait for the effect of the command before it, such as a slow shutdown.
 fn awaits_command(job: &Job<'_>, step: &Step, member: &Member) -> bool {
-    let mut tracks = job.monitor.tracks();
-    let track = tracks.member(&member.instance.name);
     step.form().polls
         && step.behavior().request().is_none()
-        && track.is_changed_by_check
-        && track.interventions.reach_beyond(job.clock.now())
+        && job.recorder.read(|evidence| {
+            evidence
+                .members
+                .member(&member.instance.name)
+                .is_changed_by_check_since(job.clock.now())
+        })
 }
 
 pub(crate) fn intervene<'a>(
     job: &'a Job<'_>,
     members: impl Iterator<Item = &'a Member>,
 ) -> Option<Intervention<'a>> {
-    job.monitor.is_active().then(|| {
-        let instances = members.map(|it| it.instance.name.as_str()).collect();
-        Intervention::begin(&job.monitor, job.clock, instances, Means::Driver)
-    })
+    Intervention::begin(job, members, Means::Driver)
+}
+
+/// While it lives, the timeline says that a step acts on its members.
+pub(crate) struct Intervention<'a> {
+    job: &'a Job<'a>,
+    means: Means,
+    /// Empty for a command of the workstation.
+    members: Vec<String>,
+}
+
+impl<'a> Intervention<'a> {
+    pub fn begin(
+        job: &'a Job<'a>,
+        members: impl IntoIterator<Item = &'a Member>,
+        means: Means,
+    ) -> Option<Self> {
+        if !job.monitor.is_active() {
+            return None;
+        }
+        let members: Vec<_> = members
+            .into_iter()
+            .map(|member| member.instance.name.clone())
+            .collect();
+        let began = Observed::ActionBegan {
+            members: members.clone(),
+            means,
+        };
+        job.record(&[], began);
+        Some(Self {
+            job,
+            means,
+            members,
+        })
+    }
+
+    /// A reading shows what a command of the workstation has done, so it excuses nothing after its end.
+    pub async fn finish(self) {
+        if self.members.is_empty() {
+            read_members(self.job).await;
+        }
+    }
+}
+
+impl Drop for Intervention<'_> {
+    fn drop(&mut self) {
+        let ended = Observed::ActionEnded {
+            members: std::mem::take(&mut self.members),
+            means: self.means,
+        };
+        self.job.record(&[], ended);
+    }
+}
+
+pub(crate) async fn read_members(job: &Job<'_>) {
+    job.monitor.read(Depth::Monitors, READ_LIMIT).await;
+}
+
+/// For a step that removes or restarts its member, or else all members.
+pub(crate) async fn before_removal(job: &Job<'_>, step: &Step) {
+    let members = match job.of_step(step) {
+        Ok(member) => vec![member],
+        Err(_) => job.members.iter().collect(),
+    };
+    read_units(job, members).await;
 }
 
 /// Separates the packets of a check from those before or after it. Without a fault, nobody needs that.
@@ -215,11 +274,16 @@ pub(crate) fn step_passed(job: &Job<'_>, step: &Step) {
         Some(Request::OwnUrl(url)) => parse_target(url).ok().map(|it| it.port),
         _ => None,
     };
-    job.monitor
-        .tracks()
-        .member(&member.instance.name)
-        .awaited_ports
-        .extend(port);
+    if let Some(port) = port {
+        let member = member.instance.name.clone();
+        job.record(&[], Observed::PortAnswered { member, port });
+    }
+    if step.form().adds_member {
+        job.monitor
+            .tracks()
+            .member(&member.instance.name)
+            .created_at = job.clock.now();
+    }
     if job
         .task
         .services
@@ -232,7 +296,10 @@ pub(crate) fn step_passed(job: &Job<'_>, step: &Step) {
 }
 
 /// A fault must not hide an earlier crash, and the traffic so far shows who uses whom.
-pub(crate) async fn before_fault(job: &Job<'_>) {
+pub(crate) async fn before_fault(job: &Job<'_>, fault: &dyn Fault, groups: &[Vec<&Member>]) {
+    if !fault.impact().is_links() {
+        read_units(job, groups.concat()).await;
+    }
     job.monitor.read(Depth::Period, READ_LIMIT).await;
 }
 
@@ -248,15 +315,19 @@ pub(crate) fn fault_set(
     persistence: Persistence,
     step: &[usize],
 ) {
-    let (index, fault) = (job.recorder.fault_set(broken, step), &broken.fault);
+    let fault = &broken.fault;
     let mut tracks = job.monitor.tracks();
-    (tracks.expects_faults, tracks.has_faults) = (true, true);
+    tracks.faults = Faults::Certain;
     let effect = fault.link_effect().unwrap_or_default();
     if effect.peers == PeerSet::NameServers {
         tracks.traffic.name_server_ports.extend(&effect.ports);
     }
-    tracks.faults.push(FaultProperties {
-        index,
+    let class = match effect.peers {
+        _ if !fault.impact().is_links() => FaultClass::Machine,
+        PeerSet::NameServers => FaultClass::Dns,
+        _ => FaultClass::Network,
+    };
+    let properties = FaultProperties {
         word: fault.to_planned().word().into(),
         freezes: fault.freezes(),
         is_silent: broken.impact().is_power() || effect.is_cut,
@@ -265,17 +336,20 @@ pub(crate) fn fault_set(
         is_tcp_only: effect.filter_action() == Some(Effect::Reset),
         ports: effect.ports,
         is_unconfined: broken.impact() == Impact::At(Site::Workstation),
-    });
+        ..FaultProperties::default()
+    };
+    let span = Observed::SpanBegan {
+        text: broken.step.clone(),
+        class,
+        groups: broken.groups.clone(),
+        properties,
+    };
+    job.recorder.fault_set(broken, step, span);
 }
 
 pub(crate) fn fault_undone(job: &Job<'_>, broken: &LedgerEntry) {
     job.recorder.fault_undone(broken);
     if !broken.impact().is_links() {
-        // The next reading may be the first one that shows the effects of the fault.
-        drop(intervene(
-            job,
-            broken.instances().filter_map(|it| job.members.named(it)),
-        ));
         job.monitor.request(Depth::Period);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The engine calls `checkpoints`, and at the end `conclusion` or `cause`. The `sampler` reads the
 //! drivers' monitors, and `readiness` asks `ready`. `members` and `traffic` turn the readings into
-//! changes and counts.
+//! changes and counts, and `units` adds what `systemd` reports. Only the verdict decides what they mean.
 
 pub(crate) mod cause;
 pub(crate) mod checkpoints;
@@ -11,4 +11,6 @@ mod members;
 mod readiness;
 mod sampler;
 pub(crate) mod state;
+mod systemd;
 mod traffic;
+mod units;

@@ -6,7 +6,6 @@ use banquet_sdk::wording;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep};
 
-use super::state::Tracks;
 use crate::matrix::TimeLimit;
 use crate::plan::tree::Step;
 use crate::run::api::handles::StepContext;
@@ -15,6 +14,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::timeline::Observed;
 use crate::timeline::members::Change;
+use crate::timeline::traffic::FaultClass;
 
 /// The time limit of a probe that must not hold up the test.
 const QUICK_LIMIT: Duration = Duration::from_secs(2);
@@ -23,67 +23,34 @@ const RECOVERY_LIMIT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) fn record_ready(job: &Job<'_>, member: &Member) {
-    let (name, tracks) = (&member.instance.name, &mut *job.monitor.tracks());
-    let track = tracks.members.entry(name.clone()).or_default();
-    let is_news = track.ready != Some(true);
-    track.confirm_ready(job.clock.now());
+    let member = member.instance.name.clone();
+    let tracks = &mut *job.monitor.tracks();
+    let track = tracks.members.entry(member.clone()).or_default();
     track.is_unawaited = false;
-    if is_news {
+    if track.ready.replace(true) != Some(true) {
         job.record(
             &tracks.step,
-            Observed::Member(track.apply(name, Change::Ready, true)),
+            Observed::Member(track.describe(&member, Change::Ready)),
         );
     }
+    job.record(&tracks.step, Observed::ReadyHeld { member });
 }
 
 fn record_not_ready(job: &Job<'_>, member: &Member, is_final: bool) {
-    let (name, tracks) = (&member.instance.name, &mut *job.monitor.tracks());
-    let is_overdue = is_final && tracks.member(name).is_unawaited;
-    let is_planned = !is_overdue && is_excused(job, tracks, member);
+    let name = &member.instance.name;
+    let tracks = &mut *job.monitor.tracks();
     let track = tracks.members.entry(name.clone()).or_default();
-    if track.ready.replace(false) == Some(true) || (is_final && !is_planned) {
-        job.record(
-            &tracks.step,
-            Observed::Member(track.apply(name, Change::NotReady { is_final }, is_planned)),
+    if track.ready.replace(false) == Some(true) || is_final {
+        let is_overdue = is_final && track.is_unawaited;
+        let state = track.describe(
+            name,
+            Change::NotReady {
+                is_final,
+                is_overdue,
+            },
         );
+        job.record(&tracks.step, Observed::Member(state));
     }
-}
-
-/// Whether a fault, a step or the lack of another member can be the reason why `member` is not ready.
-fn is_excused(job: &Job<'_>, tracks: &Tracks, member: &Member) -> bool {
-    let name = member.instance.name.as_str();
-    let Some(own) = tracks.members.get(name) else {
-        return true;
-    };
-    let mut needed: Vec<&str> = vec![name];
-    if tracks.unmeasured.contains(name) || !tracks.is_measuring {
-        needed.extend(
-            tracks
-                .members
-                .keys()
-                .map(String::as_str)
-                .filter(|it| *it != name),
-        );
-    } else {
-        let mut next = 0;
-        while let Some(client) = needed.get(next).copied() {
-            let servers = Vec::from_iter(
-                tracks
-                    .traffic
-                    .servers_of(client)
-                    .filter(|it| !needed.contains(it)),
-            );
-            needed.extend(servers);
-            next += 1;
-        }
-    }
-    let mut others = needed[1..].iter().filter_map(|it| tracks.members.get(*it));
-    own.interventions.reach_beyond(own.ready_at)
-        || !job.ledger.broken().is_empty()
-        || others.any(|it| {
-            it.is_out_of_service()
-                || (it.is_changed_by_check && it.interventions.reach_beyond(own.ready_at))
-        })
 }
 
 /// The running members whose `ready` has held, and can stop holding: a line stays in its log.
@@ -130,12 +97,12 @@ async fn probe(job: &Job<'_>, (member, ready): (&Member, &Step)) {
         return record_not_ready(job, member, false);
     }
     // A service that a step has just told to stop may still answer.
-    let is_settled = !job
-        .monitor
-        .tracks()
-        .member(&member.instance.name)
-        .interventions
-        .reach_beyond(began);
+    let is_settled = !job.recorder.read(|evidence| {
+        evidence
+            .members
+            .member(&member.instance.name)
+            .is_changed_since(began)
+    });
     if is_settled {
         record_ready(job, member);
     }
@@ -162,11 +129,14 @@ pub(super) async fn keep_confirming(job: &Job<'_>) {
         sleep(PAUSE).await;
         let mut due = list_candidates(job);
         due.retain(|(member, _)| {
-            let mut tracks = job.monitor.tracks();
-            let track = tracks.member(&member.instance.name);
-            track.ready == Some(true)
-                && track.interventions.reach_beyond(track.ready_at)
-                && !track.interventions.reach_beyond(job.clock.now())
+            let name = &member.instance.name;
+            let was_ready = job.monitor.tracks().member(name).ready == Some(true);
+            was_ready
+                && job.recorder.read(|evidence| {
+                    let track = evidence.members.member(name);
+                    track.is_changed_since(track.ready_at)
+                        && !track.is_changed_since(job.clock.now())
+                })
         });
         // Under a fault, the packets of a probe could be taken for those of a check.
         if job.ledger.broken().is_empty() {
@@ -177,9 +147,6 @@ pub(super) async fn keep_confirming(job: &Job<'_>) {
 
 /// After the last step: finds the members that should be ready, and do not recover.
 pub(super) async fn probe_at_end(job: &Job<'_>) {
-    if !job.ledger.broken().is_empty() {
-        return;
-    }
     let _ = job
         .for_each(list_candidates(job), |it| await_recovery(job, it).map(Ok))
         .boxed()
@@ -192,25 +159,30 @@ async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Step)) {
         .limit
         .as_ref()
         .map_or(RECOVERY_LIMIT, |it| it.length);
-    let (is_excused, has_faults) = {
-        let mut tracks = job.monitor.tracks();
-        let is_unawaited = tracks.member(&member.instance.name).is_unawaited;
-        (
-            !is_unawaited && is_excused(job, &tracks, member),
-            !tracks.faults.is_empty(),
-        )
-    };
-    if is_excused {
+    let name = &member.instance.name;
+    let is_unawaited = job.monitor.tracks().member(name).is_unawaited;
+    let is_excused = job
+        .recorder
+        .read(|evidence| evidence.members.excuses_unready(name));
+    // No result could change the verdict, so the run does not wait.
+    if is_excused && !job.ledger.broken().is_empty() {
+        return;
+    }
+    if is_excused && !is_unawaited {
         return probe(job, (member, ready)).await;
     }
-    let (patience, mut is_announced) = (
-        if has_faults {
-            timeout
-        } else {
-            timeout.min(RECOVERY_LIMIT)
-        },
-        false,
-    );
+    let has_faults = job.recorder.read(|evidence| {
+        evidence
+            .faults
+            .iter()
+            .any(|span| span.class != FaultClass::Converge)
+    });
+    let patience = if has_faults {
+        timeout
+    } else {
+        timeout.min(RECOVERY_LIMIT)
+    };
+    let mut is_announced = false;
     let started = Instant::now();
     while !job.run.stop.soon.is_cancelled() {
         // The last probe begins after the limit, so that a stall of the kitchen cannot use up the time.

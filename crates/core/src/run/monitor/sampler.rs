@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::Status;
-use banquet_sdk::monitor::{Effort, Ending, Monitor, Reading};
+use banquet_sdk::monitor::{Effort, Monitor, Reading};
 use banquet_sdk_tools::tasks::join_all;
 use futures::{FutureExt, StreamExt};
 use tokio::time::{Instant, timeout};
@@ -15,7 +15,7 @@ use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 use crate::run::services::health::network_owner;
 use crate::timeline::Observed;
-use crate::timeline::members::Change;
+use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::traffic::Gap;
 
 const MIN_PAUSE: Duration = Duration::from_millis(250);
@@ -31,6 +31,10 @@ pub(super) async fn open_monitors(job: &Job<'_>, effort: Effort) {
         let driver = job.registry().builtin_driver(&member.instance.driver.name);
         if let Some(monitoring) = driver.and_then(|it| it.as_monitoring()) {
             instruments.insert(member.instance.name.clone(), monitoring.monitor(effort));
+            job.monitor
+                .tracks()
+                .member(&member.instance.name)
+                .has_monitor = true;
         }
     }
     let mut tracks = job.monitor.tracks();
@@ -83,9 +87,9 @@ pub(super) async fn keep_sampling(job: &Job<'_>) {
 
 async fn sample(job: &Job<'_>, depth: Depth) {
     let began = job.clock.now();
-    let mut faulty = list_faulty(job);
+    let mut restarting = list_restarting(job);
     let readings = read_all(job, depth).await;
-    faulty.extend(list_faulty(job));
+    restarting.extend(list_restarting(job));
     let tracks = &mut *job.monitor.tracks();
     tracks.has_reading = true;
     for (member, reading) in &readings {
@@ -94,9 +98,13 @@ async fn sample(job: &Job<'_>, depth: Depth) {
     for (member, reading) in &readings {
         count_traffic(job, tracks, member, reading);
     }
+    for (from, to) in tracks.traffic.new_pairs.drain(..) {
+        job.record(&[], Observed::Connected { from, to });
+    }
     for (member, reading) in &readings {
         if let Ok(reading) = reading {
-            record_changes(job, tracks, member, reading, &faulty);
+            let has_policy = restarting.contains(member.instance.name.as_str());
+            record_changes(job, tracks, member, reading, has_policy, began);
             tracks.member(&member.instance.name).read_at = began;
         }
     }
@@ -105,22 +113,15 @@ async fn sample(job: &Job<'_>, depth: Depth) {
     }
 }
 
-/// The instances with a fault that can end their programs.
-fn list_faulty(job: &Job<'_>) -> HashSet<String> {
-    let faults = job
-        .ledger
-        .broken()
-        .into_iter()
-        .filter(|it| !it.impact().is_links());
+/// The instances that a restart policy may start again.
+fn list_restarting<'a>(job: &'a Job<'_>) -> HashSet<&'a str> {
+    let has_policy = |member: &Member| job.services.may_restart(&member.instance.suite);
     let restarting = job
         .members
         .iter()
-        .filter(|it| job.services.may_restart(&it.instance.suite));
-    let restarting = restarting.map(|it| it.instance.name.clone());
-    faults
-        .flat_map(|it| it.stored.groups)
-        .flatten()
-        .chain(restarting)
+        .filter(|member| has_policy(member) || network_owner(job, member).is_some_and(has_policy));
+    restarting
+        .map(|member| member.instance.name.as_str())
         .collect()
 }
 
@@ -276,34 +277,25 @@ fn record_changes(
     tracks: &mut Tracks,
     member: &Member,
     reading: &Reading,
-    faulty: &HashSet<String>,
+    has_restart_policy: bool,
+    read_at: u64,
 ) {
     let name = &member.instance.name;
-    let read_at = tracks.member(name).read_at;
-    let is_owner_changed = network_owner(job, member).is_some_and(|owner| {
-        let name = &owner.instance.name;
-        faulty.contains(name) || tracks.member(name).interventions.reach_beyond(read_at)
-    });
-    let is_excused = is_owner_changed || faulty.contains(name) || !member.lives();
     let track = tracks.members.entry(name.clone()).or_default();
     if track.status.is_none() && !member.lives() {
         return;
     }
     for change in track.compare(reading, |port| tracks.traffic.count_accepted(name, port)) {
-        let is_local_command = match change {
-            Change::Paused
-            | Change::Ended(Some(Ending::Outside))
-            | Change::Restarted(Some(Ending::Outside)) => tracks.workstation.is_running(),
-            Change::Ended(None) => tracks.workstation.reach_beyond(read_at),
-            _ => false,
-        };
-        let is_planned = is_excused || is_local_command || track.explains(change);
         if let Change::PortOpened(port) = change {
             tracks.traffic.forget_refusals(name, port);
         }
-        job.record(
-            &tracks.step,
-            Observed::Member(track.apply(name, change, is_planned)),
-        );
+        let state = MemberChange {
+            read_at,
+            has_restart_policy,
+            is_presumed_job: reading.is_presumed_job,
+            is_destroyed: !member.lives(),
+            ..track.describe(name, change)
+        };
+        job.record(&tracks.step, Observed::Member(state));
     }
 }

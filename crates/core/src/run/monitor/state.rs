@@ -11,11 +11,9 @@ use tokio::time::Instant;
 use tokio_util::io::InspectWriter;
 use tokio_util::sync::CancellationToken;
 
-use super::members::{Interventions, MemberTrack};
+use super::members::MemberTrack;
 use super::traffic::TrafficTrack;
 use crate::run::mutex::locked;
-use crate::run::observers::clock::Clock;
-use crate::timeline::traffic::FaultProperties;
 
 /// The time limit for one reading of a member, which may have to start a helper container.
 pub(super) const READ_LIMIT: Duration = Duration::from_secs(30);
@@ -39,16 +37,12 @@ pub(super) struct Tracks {
     pub is_measuring: bool,
     /// Whether the timeline has the totals of flows and faults.
     pub has_totals: bool,
-    /// Whether a step or a test can set a fault.
-    pub expects_faults: bool,
-    /// Whether the plan has a fault, or a test has set one.
-    pub has_faults: bool,
+    pub faults: Faults,
     pub has_reading: bool,
     pub members: HashMap<String, MemberTrack>,
     pub traffic: TrafficTrack,
-    pub faults: Vec<FaultProperties>,
-    /// Commands of the workstation, which can stop any member from the outside.
-    pub workstation: Interventions,
+    /// When each top-level step began, and its number.
+    pub step_starts: Vec<(u64, usize)>,
     /// The top-level step that runs.
     pub step: Vec<usize>,
     /// The members for which the timeline says why they have no counters.
@@ -60,6 +54,16 @@ impl Tracks {
     pub fn member(&mut self, instance: &str) -> &mut MemberTrack {
         self.members.entry(instance.into()).or_default()
     }
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Faults {
+    #[default]
+    None,
+    /// A test can ask for one.
+    Possible,
+    /// The plan has one, or a test has set one.
+    Certain,
 }
 
 /// Each includes the ones before it.
@@ -82,11 +86,11 @@ impl ClusterMonitor {
     }
 
     pub fn has_faults(&self) -> bool {
-        self.tracks().has_faults
+        self.tracks().faults == Faults::Certain
     }
 
     pub fn expects_faults(&self) -> bool {
-        self.tracks().expects_faults
+        self.tracks().faults != Faults::None
     }
 
     /// Asks for a reading that begins after this call. Requests at the same time share one.
@@ -124,73 +128,5 @@ impl ClusterMonitor {
         };
         count(1, 0);
         |stream| Box::new(InspectWriter::new(stream, move |_| count(0, 1)))
-    }
-}
-
-/// The way in which a step acts on a member.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Means {
-    Check,
-    Provisioner,
-    Driver,
-}
-
-/// While it lives, changes of its members are made on purpose.
-pub(crate) struct Intervention<'a> {
-    monitor: &'a ClusterMonitor,
-    clock: Clock,
-    means: Means,
-    /// Empty for a command of the workstation.
-    instances: Vec<&'a str>,
-}
-
-impl<'a> Intervention<'a> {
-    /// A reading shows what a command of the workstation has done, so it excuses nothing after its end.
-    pub async fn finish(self) {
-        if self.instances.is_empty() {
-            self.monitor.read(Depth::Monitors, READ_LIMIT).await;
-        }
-    }
-
-    pub(super) fn begin(
-        monitor: &'a ClusterMonitor,
-        clock: Clock,
-        instances: Vec<&'a str>,
-        means: Means,
-    ) -> Self {
-        let mut tracks = monitor.tracks();
-        for instance in &instances {
-            let member = tracks.member(instance);
-            member.interventions.begin();
-            member.is_changed_by_check = means == Means::Check;
-            if means == Means::Driver {
-                member.driver_calls.begin();
-            }
-        }
-        if instances.is_empty() {
-            tracks.workstation.begin();
-        }
-        Self {
-            monitor,
-            clock,
-            means,
-            instances,
-        }
-    }
-}
-
-impl Drop for Intervention<'_> {
-    fn drop(&mut self) {
-        let (mut tracks, now) = (self.monitor.tracks(), self.clock.now());
-        for instance in &self.instances {
-            let member = tracks.member(instance);
-            member.interventions.end(now);
-            if self.means == Means::Driver {
-                member.driver_calls.end(now);
-            }
-        }
-        if self.instances.is_empty() {
-            tracks.workstation.end(now);
-        }
     }
 }

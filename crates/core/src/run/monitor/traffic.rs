@@ -60,6 +60,8 @@ pub(super) struct TrafficTrack {
     last_readings: HashMap<String, Traffic>,
     /// The ports besides the usual one that a fault has named for name servers.
     pub name_server_ports: HashSet<u16>,
+    /// The clients and servers among the members that the timeline does not have yet.
+    pub new_pairs: Vec<(String, String)>,
     /// The open period, without its links.
     period: TrafficPeriod,
     /// By sender and receiver.
@@ -199,6 +201,12 @@ impl TrafficTrack {
             .or_default()
             .entry(client.clone())
             .or_default();
+        if let Some(client) = client
+            && client != server
+            && ports.is_empty()
+        {
+            self.new_pairs.push((client.clone(), server.into()));
+        }
         let has_room = ports.len() < MAX_PORTS || ports.contains_key(&(protocol, port));
         let port = port.filter(|_| has_room);
         self.period
@@ -266,14 +274,6 @@ impl TrafficTrack {
         for count in clients.filter_map(|it| it.get_mut(&(Protocol::Tcp, Some(port)))) {
             count.recently_refused = Count::default();
         }
-    }
-
-    pub fn servers_of(&self, client: &str) -> impl Iterator<Item = &str> {
-        let client = Some(client.to_owned());
-        self.flows
-            .iter()
-            .filter(move |(_, clients)| clients.contains_key(&client))
-            .map(|(server, _)| server.as_str())
     }
 
     /// Without those of a member to itself.

@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
+use banquet_sdk_tools::Secrets;
+
 use super::former_wording::restore_former_wording;
 use super::probe::pattern;
 use crate::event::Cause;
@@ -47,6 +49,15 @@ impl Captured {
         FailureOutput {
             exit_code: output.exit_code,
             text: tail(&output.text, EVIDENCE_BYTES).to_owned(),
+        }
+    }
+
+    /// Masks before it shortens, because the masker would not know a part of a secret.
+    pub fn masked_summary(&self, secrets: &Secrets) -> FailureOutput {
+        let output = locked(&self.0);
+        FailureOutput {
+            exit_code: output.exit_code,
+            text: tail(&secrets.mask(&output.text), EVIDENCE_BYTES).to_owned(),
         }
     }
 

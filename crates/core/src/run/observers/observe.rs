@@ -10,7 +10,8 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::timeline::Observed;
-use crate::verdict::rules::{FailureOutput, Observation, Timing, Viewpoint};
+use crate::timeline::checks::Check;
+use crate::verdict::rules::{Timing, Viewpoint};
 
 /// Records one attempt of a check that began at `began`. Heartbeats and workloads record their own.
 pub(crate) fn observe_check(
@@ -46,31 +47,19 @@ pub(crate) fn observe(
     if result.as_ref().is_err_and(|failure| !failure.verdict) {
         return;
     }
-    let output = || {
-        scope.captured.as_ref().map_or_else(
-            FailureOutput::default,
-            super::expected_failure::Captured::summary,
-        )
+    let output = match (result, &scope.captured) {
+        (Err(_), Some(captured)) => Some(captured.masked_summary(&job.run.sink.secrets)),
+        _ => None,
     };
-    let ended = job.clock.now();
-    job.record(
-        &scope.step,
-        Observed::Check {
-            properties: describe_check(job, &scope.step),
-            began,
-            observer: viewpoint.observer.clone(),
-            target: viewpoint.target.clone(),
-            passed: result.is_ok(),
-        },
-    );
-    job.recorder.observe(Observation {
-        step: scope.step.clone(),
-        viewpoint,
-        timing,
+    let check = Check {
         began,
-        ended,
-        failure: result.is_err().then(output),
-    });
+        viewpoint,
+        passed: result.is_ok(),
+        timing,
+        output,
+        properties: describe_check(job, &scope.step),
+    };
+    job.record(&scope.step, Observed::Check(Box::new(check)));
 }
 
 /// Whether a store could lose data by this step, so that a workload must read again after it.

@@ -1,11 +1,11 @@
 //! Describes a check for the verdict, which sees neither its text nor its plugin.
 
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+use std::hash::BuildHasher;
 
 use crate::expression::{Names, peers};
 use crate::plan::tree::StepNode;
 use crate::run::engine::job::Job;
-use crate::timeline::traffic::CheckProperties;
+use crate::timeline::checks::CheckProperties;
 
 /// A step that a test has requested is not in the plan, and gets the defaults.
 pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
@@ -45,8 +45,10 @@ pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
         .filter_map(|(suite, _)| cluster.member(&suite));
     CheckProperties {
         identity: Some((
-            hash((&step.suite, &question, variables, whole)),
-            hash(has_demand.then_some(&demand)),
+            job.recorder
+                .hasher
+                .hash_one((&step.suite, &question, variables, whole)),
+            job.recorder.hasher.hash_one(has_demand.then_some(&demand)),
         )),
         has_history: step.form().watches && step.form().keeps_data,
         is_delimited: job.monitor.has_faults() && step.checks() && !step.form().watches,
@@ -54,8 +56,4 @@ pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
         uses_workstation: step.form().runs_tests,
         peers: named.map(|it| it.name.clone()).collect(),
     }
-}
-
-fn hash(value: impl Hash) -> u64 {
-    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
 }

@@ -1,25 +1,30 @@
-//! Collects the evidence of one job. The engine and the checks write here, and the verdict reads it.
+//! The one way into the timeline of a job. Each entry goes to the file and to the verdict.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Mutex, MutexGuard};
+use std::hash::RandomState;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::clock::Clock;
 use crate::event::Sample;
 use crate::run::fault::entry::LedgerEntry;
-use crate::run::fault::link_effect::PeerSet;
 use crate::run::mutex::locked;
-use crate::timeline::Entry;
-use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
+use crate::timeline::checks::{Fact, Timing};
+use crate::timeline::traffic::FaultClass;
+use crate::timeline::{Entry, Observed, Timeline};
+use crate::verdict::rules::evidence::Evidence;
 
 pub(crate) struct Recorder {
     clock: Clock,
+    file: Arc<Timeline>,
+    subject: String,
+    /// For the identities of checks.
+    pub hasher: RandomState,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
     evidence: Evidence,
-    timeline: Vec<Entry>,
     /// The index in the evidence of each fault, by its number in the ledger.
     spans: HashMap<u64, usize>,
     /// The numbers of the faults without `for`, with the step that set them.
@@ -31,9 +36,12 @@ struct State {
 }
 
 impl Recorder {
-    pub fn new(clock: Clock) -> Self {
+    pub fn new(clock: Clock, file: Arc<Timeline>, subject: &str) -> Self {
         Self {
             clock,
+            file,
+            subject: subject.into(),
+            hasher: RandomState::new(),
             state: Mutex::default(),
         }
     }
@@ -43,56 +51,43 @@ impl Recorder {
     }
 
     /// Calls `read` with everything that was observed so far.
-    pub fn read<T>(&self, read: impl FnOnce(&Evidence, &[Entry]) -> T) -> T {
-        let state = self.state();
-        read(&state.evidence, &state.timeline)
+    pub fn read<T>(&self, read: impl FnOnce(&Evidence) -> T) -> T {
+        read(&self.state().evidence)
     }
 
-    pub fn add_entry(&self, entry: Entry) {
-        self.state().timeline.push(entry);
+    /// Adds an observation of an earlier moment.
+    pub fn add(&self, entry: Entry) {
+        self.state()
+            .evidence
+            .add(entry, |entry| self.file.append(&self.subject, entry));
+    }
+
+    pub fn record(&self, step: &[usize], observed: Observed) {
+        self.add(Entry {
+            at: self.clock.now(),
+            step: step.to_vec(),
+            observed,
+        });
+    }
+
+    /// `span` is an [`Observed::SpanBegan`].
+    pub fn fault_set(&self, broken: &LedgerEntry, step: &[usize], span: Observed) {
+        let index = self.read(|evidence| evidence.faults.len());
+        self.state().spans.insert(broken.id, index);
+        self.record(step, span);
     }
 
     /// Returns the index of the span.
-    pub fn fault_set(&self, broken: &LedgerEntry, step: &[usize]) -> usize {
-        let class = match broken.link_effect().map(|it| it.peers) {
-            Some(PeerSet::NameServers) => FaultClass::Dns,
-            Some(_) => FaultClass::Network,
-            None => FaultClass::Machine,
-        };
-        let index = self.begin_span(step, &broken.step, class, broken.groups.clone());
-        self.state().spans.insert(broken.id, index);
-        index
-    }
-
-    /// Returns the index of the span, for [`Recorder::converge_ended`].
     pub fn converge_began(&self, step: &[usize], text: &str) -> usize {
-        self.begin_span(step, text, FaultClass::Converge, Vec::new())
-    }
-
-    fn begin_span(
-        &self,
-        step: &[usize],
-        text: &str,
-        class: FaultClass,
-        groups: Vec<Vec<String>>,
-    ) -> usize {
-        let faults = &mut self.state().evidence.faults;
-        faults.push(FaultSpan {
-            step: step.to_vec(),
+        let index = self.read(|evidence| evidence.faults.len());
+        let span = Observed::SpanBegan {
             text: text.into(),
-            class,
-            groups,
-            from: self.clock.now(),
-            undo_began: None,
-            until: None,
-        });
-        faults.len() - 1
-    }
-
-    pub fn converge_ended(&self, index: usize) {
-        if let Some(span) = self.state().evidence.faults.get_mut(index) {
-            span.until = Some(self.clock.now());
-        }
+            class: FaultClass::Converge,
+            groups: Vec::new(),
+            properties: Default::default(),
+        };
+        self.record(step, span);
+        index
     }
 
     pub fn has_waited_for(&self, instance: &str) -> bool {
@@ -112,22 +107,19 @@ impl Recorder {
     }
 
     pub fn undo_began(&self, faults: &[LedgerEntry]) {
-        for broken in faults {
-            self.update_span(broken, |span, now| {
-                span.undo_began = span.undo_began.or(Some(now));
-            });
+        for index in faults.iter().filter_map(|fault| self.span_of(fault)) {
+            self.record(&[], Observed::SpanEnding { index });
         }
     }
 
     pub fn fault_undone(&self, broken: &LedgerEntry) {
-        self.update_span(broken, |span, now| span.until = Some(now));
+        if let Some(index) = self.span_of(broken) {
+            self.record(&[], Observed::SpanEnded { index });
+        }
     }
 
-    fn update_span(&self, broken: &LedgerEntry, update: impl FnOnce(&mut FaultSpan, u64)) {
-        let mut state = self.state();
-        if let Some(index) = state.spans.get(&broken.id).copied() {
-            update(&mut state.evidence.faults[index], self.clock.now());
-        }
+    fn span_of(&self, broken: &LedgerEntry) -> Option<usize> {
+        self.state().spans.get(&broken.id).copied()
     }
 
     pub fn add_untimed_faults(&self, step: &[usize], ids: &[u64]) {
@@ -167,20 +159,8 @@ impl Recorder {
         }
     }
 
-    pub fn observe(&self, observation: Observation) {
-        self.state().evidence.observations.push(observation);
-    }
-
     pub fn add_fact(&self, step: &[usize], fact: Fact) {
-        self.state().evidence.facts.push((step.to_vec(), fact));
-    }
-
-    /// An attempt of `step` that began at `since` has failed and is repeated, so it proves nothing.
-    pub fn discard_attempt(&self, step: &[usize], since: u64) {
-        self.state()
-            .evidence
-            .observations
-            .retain(|it| it.began < since || !it.step.starts_with(step));
+        self.record(step, Observed::Fact { fact });
     }
 
     pub fn record_change(&self, text: &str) {

@@ -13,6 +13,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::state::{Impact, Site};
+use crate::timeline::Observed;
 
 type Groups<'a> = Vec<Vec<&'a Member>>;
 
@@ -72,6 +73,7 @@ pub(super) async fn report_no_effect(job: &Job<'_>, message: String) -> Result<(
         return Err(Failure::new(Cause::Verify, message));
     }
     job.warn(&message).await;
+    job.record(&[], Observed::Tolerated { message });
     Ok(())
 }
 

@@ -181,6 +181,10 @@ async fn handle_no_tests(
         );
         return Err(failure);
     }
+    if !work.tests.allow_empty {
+        let message = message.clone();
+        machine.evidence().record(Observed::Tolerated { message });
+    }
     if skipped.is_empty() {
         report_no_test(machine, message.clone()).await;
     }

@@ -1,8 +1,10 @@
 //! The weak passes of heartbeats and workloads: unsteady answers, and too few requests for the claim.
 
-use super::evidence::{Evidence, FaultClass, Observation, Timing};
+use super::evidence::{Evidence, Observation};
 use super::stalls::format_time;
 use crate::matrix::{WarningCode, WeakPass};
+use crate::timeline::checks::Timing;
+use crate::timeline::traffic::FaultClass;
 use crate::timeline::{Availability, Entry, Observed, Period, Unsteady};
 use crate::verdict::text::count_of;
 
@@ -12,7 +14,7 @@ const ENOUGH_REQUESTS: u64 = 5;
 const CLOSE_IN_CONVERGE: u64 = 250_000;
 const CLOSE_IN_BLOCK: u64 = 500_000;
 
-pub(super) fn doubtful_availability(evidence: &Evidence, timeline: &[Entry]) -> Vec<WeakPass> {
+pub(super) fn doubtful_availability(evidence: &Evidence) -> Vec<WeakPass> {
     let judge = |entry: &Entry| {
         let Observed::Availability(measured) = &entry.observed else {
             return None;
@@ -33,7 +35,7 @@ pub(super) fn doubtful_availability(evidence: &Evidence, timeline: &[Entry]) -> 
         };
         Some(WeakPass::new(code, &entry.step, message, help))
     };
-    timeline.iter().filter_map(judge).collect()
+    evidence.entries.iter().filter_map(judge).collect()
 }
 
 pub(super) fn describe_losses(unsteady: &Unsteady) -> String {

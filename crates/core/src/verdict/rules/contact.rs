@@ -1,14 +1,12 @@
 //! Compares one observation with one fault: by their times, by the measured traffic, and without a
 //! measurement by the places that the plan gives them.
 
-use super::evidence::{FaultClass, FaultSpan, Observation, Timing, Viewpoint};
+use super::evidence::{FaultSpan, Observation};
 use super::traffic::{Finding, Measurements, find_contact};
-use crate::plan::Persistence;
-use crate::plan::tree::{Cluster, StepNode};
 use crate::timeline::Period;
-
-/// A fault with its index in the evidence.
-pub(super) type IndexedSpan<'a> = (usize, &'a FaultSpan);
+use crate::timeline::checks::{Timing, Viewpoint};
+use crate::timeline::outline::{Outline, Trait};
+use crate::timeline::traffic::FaultClass;
 
 /// What an observation says about a fault, from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,12 +43,14 @@ impl Contact {
 pub(super) fn contact_during<'a>(
     measurements: &Measurements<'a>,
     observation: &'a Observation,
-    (index, span): IndexedSpan<'a>,
+    span: &'a FaultSpan,
 ) -> Contact {
-    let Observation { began, ended, .. } = *observation;
+    let began = observation.began;
+    let ended = observation.ended;
+    let properties = &span.properties;
     let passed_afterwards = observation.failure.is_none() && span.had_ended(ended);
     let overlaps = match &observation.timing {
-        Timing::Continuous(met) => met.contains(&index),
+        Timing::Continuous(met) => met.contains(&properties.index),
         Timing::LastProbe if passed_afterwards => return Contact::PassedAfterwards,
         // A command that was already running, such as a load generator, saw all of the fault.
         Timing::Once if passed_afterwards && began >= span.from => {
@@ -59,10 +59,8 @@ pub(super) fn contact_during<'a>(
         Timing::Once | Timing::LastProbe | Timing::Recovery => span.overlaps(began, ended),
     };
     // A workload that writes before a reboot and reads after it needs no operation in between.
-    let tests_durability = measurements.fault(index).is_some_and(|it| it.is_momentary)
-        && measurements
-            .check(observation)
-            .is_some_and(|it| it.has_history)
+    let tests_durability = properties.is_momentary
+        && observation.properties.has_history
         && began <= span.from
         && span.had_ended(ended);
     if tests_durability {
@@ -84,15 +82,20 @@ pub(super) fn contact_during<'a>(
     if measurements.has_result_changed(observation, span) {
         return Contact::Met;
     }
-    let properties = measurements.fault(index);
-    let needs_message = properties.is_some_and(|it| it.freezes) && observation.failure.is_none();
+    let needs_message = properties.freezes && observation.failure.is_none();
     if needs_message && observation.viewpoint.only_connects {
         return Contact::NotMet;
     }
-    match find_contact(measurements, observation, span, span.period(), properties) {
+    match find_contact(
+        measurements,
+        observation,
+        span,
+        span.period(),
+        Some(properties),
+    ) {
         Finding::Met => Contact::Met,
         _ if !can_affect(span, &observation.viewpoint) => Contact::OutOfReach,
-        Finding::NotMet if !properties.is_some_and(|it| it.is_unconfined) => Contact::NotMet,
+        Finding::NotMet if !properties.is_unconfined => Contact::NotMet,
         Finding::NotMet | Finding::NotMeasured => Contact::Assumed,
     }
 }
@@ -100,7 +103,7 @@ pub(super) fn contact_during<'a>(
 /// A crash leaves traces, so a later check that reaches the member tests its recovery. A network
 /// fault leaves none.
 pub(super) fn contact_after<'a>(
-    cluster: &Cluster,
+    plan: &Outline,
     measurements: &Measurements<'a>,
     observation: &'a Observation,
     span: &'a FaultSpan,
@@ -116,7 +119,8 @@ pub(super) fn contact_after<'a>(
     let Viewpoint {
         observer, target, ..
     } = &observation.viewpoint;
-    if is_momentary(cluster, span)
+    // A reboot ends with its step, so it can only be meant as a test of the recovery.
+    if plan.step_has(&span.step, Trait::MomentaryFault)
         || span.groups.iter().all(Vec::is_empty)
         || [observer, target]
             .into_iter()
@@ -139,17 +143,6 @@ pub(super) fn contact_after<'a>(
         Finding::NotMeasured if target.is_none() => Contact::Assumed,
         Finding::NotMeasured | Finding::NotMet => Contact::Missed,
     }
-}
-
-/// A reboot ends with its step, so it can only be meant as a test of the recovery.
-fn is_momentary(cluster: &Cluster, span: &FaultSpan) -> bool {
-    let Some(StepNode::Step(step)) = cluster.node_at(&span.step) else {
-        return false;
-    };
-    let behavior = step.behavior();
-    behavior
-        .fault()
-        .is_some_and(|(fault, _)| fault.persistence() == Persistence::Momentary)
 }
 
 /// A fault between two other members counts, because the target may need one of them to answer.

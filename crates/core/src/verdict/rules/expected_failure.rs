@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
+use super::evidence::{Evidence, Observation};
 use crate::matrix::{WarningCode, WeakPass};
-use crate::plan::title::title;
-use crate::plan::tree::{Cluster, Step, StepNode, Task};
-use crate::plan::{CommandFacts, and_more, host_words};
+use crate::plan::{and_more, host_words};
+use crate::timeline::checks::{FailureOutput, Timing};
+use crate::timeline::outline::{CommandFacts, Outline, Trait};
+use crate::timeline::traffic::FaultClass;
 
 /// What common tools print if a name does not resolve.
 const RESOLVER_ERRORS: [&str; 9] = [
@@ -36,52 +37,53 @@ const ANSWERS: [&str; 5] = ["refused", "http/1", "returned error", "status ", "d
 /// The exit codes by which curl and wget say the same.
 const ANSWER_CODES: [i32; 7] = [7, 8, 22, 35, 52, 56, 60];
 
-pub(super) fn doubtful_failures(
-    task: &Task,
-    cluster: &Cluster,
-    evidence: &Evidence,
-) -> Vec<WeakPass> {
+pub(super) fn doubtful_failures(evidence: &Evidence) -> Vec<WeakPass> {
+    let plan = &evidence.plan;
     let mut warnings = Vec::new();
-    cluster.visit_nodes(&mut |path, node| {
-        let options = node.options();
-        if !options.expect_failure {
-            return;
-        }
-        let inside = evidence.observations.iter().filter(|it| {
-            it.step.starts_with(path) && it.timing != super::evidence::Timing::Recovery
-        });
-        let inside: Vec<&Observation> = inside.collect();
+    for (path, step) in plan
+        .steps
+        .iter()
+        .filter(|(_, step)| step.has(Trait::MustFail))
+    {
+        let is_inside =
+            |check: &&Observation| check.step.starts_with(path) && check.timing != Timing::Recovery;
+        let inside: Vec<_> = evidence.observations.iter().filter(is_inside).collect();
         if inside.is_empty() {
-            return;
+            continue;
         }
-        if options.failure_reason.is_none() {
-            warnings.extend(inside.iter().find_map(|it| {
-                mistake_warning(cluster, evidence, task.command_facts.get(&it.step)?, it)
+        if !step.has(Trait::FailureReason) {
+            warnings.extend(inside.iter().find_map(|check| {
+                mistake_warning(
+                    evidence,
+                    plan.steps.get(&check.step)?.command.as_ref()?,
+                    check,
+                )
             }));
         }
-        if let StepNode::Block(block) = node {
-            let unreached = unreached_warning(path, node, &inside);
-            let is_per_member = block.shape.form.has_equal_branches;
-            warnings.extend(
-                unreached.or_else(|| partial_warning(path, &inside).filter(|_| is_per_member)),
-            );
+        match unreached_warning(path, plan, &inside) {
+            Some(warning) => warnings.push(warning),
+            None if step.has(Trait::EqualBranches) => {
+                warnings.extend(partial_warning(path, &inside))
+            }
+            None => {}
         }
-    });
+    }
     warnings
 }
 
 fn unreached_warning(
     path: &[usize],
-    block: &StepNode,
+    plan: &Outline,
     observations: &[&Observation],
 ) -> Option<WeakPass> {
     let reached: HashSet<&[usize]> = observations.iter().map(|it| &it.step[..]).collect();
     let mut unreached = Vec::new();
-    block.visit(&mut path.to_vec(), &mut |path, node| {
-        if matches!(node, StepNode::Step(step) if step.checks()) && !reached.contains(path) {
-            unreached.push(title(node));
+    let later = plan.steps.range(path.to_vec()..).skip(1);
+    for (inner, step) in later.take_while(|(inner, _)| inner.starts_with(path)) {
+        if step.has(Trait::Check) && !reached.contains(&inner[..]) {
+            unreached.push(&step.title);
         }
-    });
+    }
     let first = unreached.first()?;
     let others = and_more(unreached.len() - 1);
     Some(WeakPass::new(
@@ -115,7 +117,6 @@ fn partial_warning(path: &[usize], observations: &[&Observation]) -> Option<Weak
 }
 
 fn mistake_warning(
-    cluster: &Cluster,
     evidence: &Evidence,
     command: &CommandFacts,
     observation: &Observation,
@@ -129,7 +130,7 @@ fn mistake_warning(
         .as_ref()
         .map(|it| format!("`{it}` is not an expression, and stayed in the command as text"))
         .or_else(|| usage_error(command, failure))
-        .or_else(|| unknown_name(cluster, evidence, command, failure).filter(|_| !is_dns_down))?;
+        .or_else(|| unknown_name(evidence, command, failure).filter(|_| !is_dns_down))?;
     Some(WeakPass::new(
         WarningCode::FailedByMistake,
         &observation.step,
@@ -147,7 +148,6 @@ fn usage_error(command: &CommandFacts, failure: &FailureOutput) -> Option<String
 }
 
 fn unknown_name(
-    cluster: &Cluster,
     evidence: &Evidence,
     command: &CommandFacts,
     failure: &FailureOutput,
@@ -163,17 +163,14 @@ fn unknown_name(
     let line = find_line(&failure.text, &RESOLVER_ERRORS)
         .or(is_curl_dns.then_some("exit code 6 of curl"))?;
     // The name of a member stops resolving while it is destroyed, and on some engines while it is off.
-    let mut may_be_absent = cluster.members.iter().filter(|member| {
-        let is_removed = |step: &Step| step.form().changes_members() && step.is_on(&member.suite);
-        let is_switched = |span: &super::FaultSpan| {
-            span.class == FaultClass::Machine && span.groups.concat().contains(&member.name)
-        };
-        cluster.steps.iter().any(|node| node.has(&is_removed))
-            || evidence.faults.iter().any(is_switched)
-    });
-    let is_explained = may_be_absent.any(|member| {
-        command.named_suites.contains(&member.suite)
-            || host_words(line).any(|it| it == member.suite || it == member.name)
+    let is_explained = evidence.plan.members.iter().any(|(name, member)| {
+        let is_switched = evidence
+            .faults
+            .iter()
+            .any(|span| span.class == FaultClass::Machine && span.concerns(name));
+        let is_named = command.named_suites.contains(&member.suite)
+            || host_words(line).any(|word| word == member.suite || word == name);
+        (member.may_be_absent || is_switched) && is_named
     });
     (!is_explained).then(|| format!("a name does not resolve: {line}"))
 }

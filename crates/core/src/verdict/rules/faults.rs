@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::contact::{Contact, IndexedSpan, contact_after, contact_during};
-use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
+use super::contact::{Contact, contact_after, contact_during};
+use super::evidence::{Evidence, FaultSpan, Observation};
 use super::traffic::Measurements;
 use crate::matrix::{WarningCode, WeakPass};
-use crate::plan::tree::{Cluster, StepNode};
-use crate::timeline::Entry;
+use crate::timeline::checks::Timing;
+use crate::timeline::outline::Outline;
+use crate::timeline::traffic::FaultClass;
 
 /// A converge that takes fewer microseconds may fall between two requests.
 const SHORT_CONVERGE: u64 = 250_000;
@@ -25,31 +26,31 @@ pub(crate) struct FaultReview {
     pub assumed: Vec<String>,
 }
 
-pub(crate) fn review_faults(
-    cluster: &Cluster,
-    evidence: &Evidence,
-    timeline: &[Entry],
-) -> FaultReview {
+pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
     // Rounds and `chaos` give one step several faults.
-    let mut faults: BTreeMap<&[usize], Vec<IndexedSpan<'_>>> = BTreeMap::new();
-    let spans = evidence.faults.iter().enumerate();
-    for (index, span) in spans.filter(|(_, span)| span.class != FaultClass::Converge) {
-        faults.entry(&span.step).or_default().push((index, span));
+    let mut faults: BTreeMap<&[usize], Vec<&FaultSpan>> = BTreeMap::new();
+    for span in evidence
+        .faults
+        .iter()
+        .filter(|span| span.class != FaultClass::Converge)
+    {
+        faults.entry(&span.step).or_default().push(span);
     }
     let mut review = FaultReview::default();
     if faults.is_empty() {
         return review;
     }
-    let checks = Checks::new(cluster, evidence, timeline);
+    let plan = &evidence.plan;
+    let checks = Checks::new(evidence);
     let mut reported = Vec::new();
     for (check, observations) in &checks.by_step {
         let is_continuous = matches!(observations[0].timing, Timing::Continuous(_));
         let paired = faults
             .iter()
-            .filter(|(fault, _)| is_continuous || !is_requested(cluster, fault))
-            .filter(|(fault, _)| run_side_by_side(cluster, check, fault));
+            .filter(|(fault, _)| is_continuous || !is_requested(plan, fault))
+            .filter(|(fault, _)| plan.run_side_by_side(check, fault));
         let contacts = Vec::from_iter(
-            paired.map(|(_, spans)| (spans[0].1, checks.best_contact(spans, |it| it == *check))),
+            paired.map(|(_, spans)| (spans[0], checks.best_contact(spans, |it| it == *check))),
         );
         if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
             review.warnings.push(warning(check, span, contact));
@@ -58,7 +59,7 @@ pub(crate) fn review_faults(
     }
     for spans in faults
         .values()
-        .filter(|it| !reported.contains(&&it[0].1.step))
+        .filter(|it| !reported.contains(&&it[0].step))
     {
         checks.review_step(spans, &mut review);
     }
@@ -66,14 +67,13 @@ pub(crate) fn review_faults(
 }
 
 struct Checks<'a> {
-    cluster: &'a Cluster,
     evidence: &'a Evidence,
     measurements: Measurements<'a>,
     by_step: BTreeMap<&'a [usize], Vec<&'a Observation>>,
 }
 
 impl<'a> Checks<'a> {
-    fn new(cluster: &'a Cluster, evidence: &'a Evidence, timeline: &'a [Entry]) -> Self {
+    fn new(evidence: &'a Evidence) -> Self {
         let mut by_step: BTreeMap<&[usize], Vec<_>> = BTreeMap::new();
         for observation in evidence
             .observations
@@ -86,16 +86,15 @@ impl<'a> Checks<'a> {
                 .push(observation);
         }
         Self {
-            cluster,
             evidence,
-            measurements: Measurements::new(evidence, timeline),
+            measurements: Measurements::new(evidence),
             by_step,
         }
     }
 
     fn best_contact(
         &self,
-        spans: &[IndexedSpan<'a>],
+        spans: &[&'a FaultSpan],
         is_selected: impl Fn(&[usize]) -> bool,
     ) -> Contact {
         let observations = self
@@ -106,24 +105,27 @@ impl<'a> Checks<'a> {
         Contact::best(observations.flat_map(|it| {
             spans
                 .iter()
-                .map(|span| contact_during(&self.measurements, it, *span))
+                .map(|span| contact_during(&self.measurements, it, span))
         }))
     }
 
     /// Each kind of fault that one step sets needs evidence of its own.
-    fn review_step(&self, spans: &[IndexedSpan<'a>], review: &mut FaultReview) {
+    fn review_step(&self, spans: &[&'a FaultSpan], review: &mut FaultReview) {
         let mut by_word: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for span in spans {
             by_word
-                .entry(self.measurements.fault(span.0).map(|it| &it.word))
+                .entry(&span.properties.word)
                 .or_default()
                 .push(*span);
         }
         let contacts = Vec::from_iter(by_word.values().map(|it| (it, self.contact_of_fault(it))));
+        for (spans, contact) in &contacts {
+            tracing::debug!(step = ?spans[0].step, ?contact, "the best contact of a check with `{}`", spans[0].text);
+        }
         let best = Contact::best(contacts.iter().map(|(_, contact)| *contact));
         if !best.is_evidence() && best != Contact::NotMet {
             let (span, contact) = (
-                spans[0].1,
+                spans[0],
                 if best == Contact::OutOfReach {
                     best
                 } else {
@@ -136,7 +138,7 @@ impl<'a> Checks<'a> {
             return;
         }
         for (spans, contact) in contacts {
-            let span = spans[0].1;
+            let span = spans[0];
             if contact == Contact::Assumed {
                 review.assumed.push(span.text.clone());
             } else if contact != Contact::Met && !self.accepts_unmet_fault(spans) {
@@ -147,11 +149,11 @@ impl<'a> Checks<'a> {
         }
     }
 
-    fn contact_of_fault(&self, spans: &[IndexedSpan<'a>]) -> Contact {
-        let (cluster, fault) = (self.cluster, &spans[0].1.step);
-        let is_paired = |check: &[usize]| {
-            !is_requested(cluster, fault) && run_side_by_side(cluster, check, fault)
-        };
+    fn contact_of_fault(&self, spans: &[&'a FaultSpan]) -> Contact {
+        let plan = &self.evidence.plan;
+        let fault = &spans[0].step;
+        let is_paired =
+            |check: &[usize]| !is_requested(plan, fault) && plan.run_side_by_side(check, fault);
         if self.by_step.keys().any(|it| is_paired(it)) {
             return match self.best_contact(spans, is_paired) {
                 // The check beside it may show that a bystander is unaffected, while another one meets it.
@@ -164,7 +166,7 @@ impl<'a> Checks<'a> {
         let later = self.evidence.observations.iter().flat_map(|it| {
             spans
                 .iter()
-                .map(move |(_, span)| contact_after(cluster, &self.measurements, it, span))
+                .map(move |span| contact_after(plan, &self.measurements, it, span))
         });
         Contact::best(
             [self.best_contact(spans, |_| true)]
@@ -174,26 +176,27 @@ impl<'a> Checks<'a> {
     }
 
     /// Whether a check that ran under the fault accepts `code`.
-    fn is_accepted_by_check(&self, spans: &[IndexedSpan<'a>], code: WarningCode) -> bool {
-        self.best_contact(spans, |check| self.cluster.accepts(code, check)) >= Contact::NotMet
+    fn is_accepted_by_check(&self, spans: &[&'a FaultSpan], code: WarningCode) -> bool {
+        self.best_contact(spans, |check| self.evidence.plan.accepts(code, check)) >= Contact::NotMet
     }
 
     /// A file that accepts one of the wider codes has already said that no check needs to meet the fault.
-    fn accepts_unmet_fault(&self, spans: &[IndexedSpan<'a>]) -> bool {
+    fn accepts_unmet_fault(&self, spans: &[&'a FaultSpan]) -> bool {
         UNMET_FAULT_CODES.into_iter().any(|code| {
-            self.cluster.accepts(code, &spans[0].1.step) || self.is_accepted_by_check(spans, code)
+            self.evidence.plan.accepts(code, &spans[0].step)
+                || self.is_accepted_by_check(spans, code)
         })
     }
 }
 
 /// Whether a test has set the fault with `kitchen step`. It is meant for that test, and not for the
 /// checks that happen to run beside it.
-fn is_requested(cluster: &Cluster, fault: &[usize]) -> bool {
-    !fault.is_empty() && cluster.node_at(fault).is_none()
+fn is_requested(plan: &Outline, fault: &[usize]) -> bool {
+    !fault.is_empty() && !plan.steps.contains_key(fault)
 }
 
 /// Heartbeats and workloads that sent no request during a converge beside them.
-pub(super) fn unobserved_converges(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
+pub(super) fn unobserved_converges(evidence: &Evidence) -> Vec<WeakPass> {
     let find_missed = |observation: &Observation| {
         let Timing::Continuous(met) = &observation.timing else {
             return None;
@@ -205,7 +208,9 @@ pub(super) fn unobserved_converges(cluster: &Cluster, evidence: &Evidence) -> Ve
                     .is_some_and(|until| until - span.from >= SHORT_CONVERGE)
                 && span.overlaps(observation.began, observation.ended)
                 && !met.contains(index)
-                && run_side_by_side(cluster, &observation.step, &span.step)
+                && evidence
+                    .plan
+                    .run_side_by_side(&observation.step, &span.step)
         })?;
         Some(WeakPass::new(
             WarningCode::FaultNotObserved,
@@ -242,22 +247,6 @@ fn worst_pairing<'a>(
         find(Contact::PassedAfterwards)
             .filter(|_| !has_met_one && find(Contact::OutOfReach).is_none())
     }
-}
-
-/// Whether the two steps are in different branches of a `concurrent` or `during` block.
-pub(super) fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usize]) -> bool {
-    let depth = first.iter().zip(second).take_while(|(a, b)| a == b).count();
-    let (Some(a), Some(b)) = (first.get(depth), second.get(depth)) else {
-        return false;
-    };
-    let Some(StepNode::Block(block)) = cluster.node_at(&first[..depth]) else {
-        return false;
-    };
-    block.shape.form.is_parallel
-        && block
-            .shape
-            .background()
-            .is_none_or(|it| *a.min(b) <= it.len())
 }
 
 fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {

@@ -1,25 +1,22 @@
 //! A test on the workstation that sent nothing to the cluster says nothing about a fault. It may have
 //! asked the user's own project, whose host ports the cluster does not have.
 
-use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
+use super::evidence::{Evidence, FaultSpan, Observation};
 use super::faults::UNMET_FAULT_CODES;
 use super::traffic::Measurements;
-use crate::matrix::{Cluster, WarningCode, WeakPass};
-use crate::timeline::traffic::LocalTest;
+use crate::matrix::{WarningCode, WeakPass};
+use crate::timeline::checks::Timing;
+use crate::timeline::traffic::{FaultClass, LocalTest};
 use crate::timeline::{Entry, Observed, Period};
 
 const HELP: &str = "Write `ports: publish` in `compose`, so that the host ports lead to the cluster. Or let the test use `KITCHEN_SERVICE_PORT_NUMBER`.";
 
-pub(super) fn review_local_tests(
-    cluster: &Cluster,
-    evidence: &Evidence,
-    timeline: &[Entry],
-) -> Vec<WeakPass> {
-    let silent = find_silent_tests(evidence, timeline);
+pub(super) fn review_local_tests(evidence: &Evidence) -> Vec<WeakPass> {
+    let silent = find_silent_tests(evidence);
     let accepts = |step: &[usize]| {
         UNMET_FAULT_CODES
             .iter()
-            .any(|code| cluster.accepts(*code, step))
+            .any(|code| evidence.plan.accepts(*code, step))
     };
     let mut warnings: Vec<WeakPass> = Vec::new();
     for (check, test) in &silent {
@@ -59,11 +56,8 @@ pub(super) fn review_local_tests(
     warnings
 }
 
-fn find_silent_tests<'a>(
-    evidence: &'a Evidence,
-    timeline: &'a [Entry],
-) -> Vec<(&'a Observation, &'a LocalTest)> {
-    let measurements = std::cell::LazyCell::new(|| Measurements::new(evidence, timeline));
+fn find_silent_tests<'a>(evidence: &'a Evidence) -> Vec<(&'a Observation, &'a LocalTest)> {
+    let measurements = std::cell::LazyCell::new(|| Measurements::new(evidence));
     let as_silent = |entry: &'a Entry| {
         let Observed::LocalTest(test) = &entry.observed else {
             return None;
@@ -82,5 +76,5 @@ fn find_silent_tests<'a>(
             && (test.has_contacted_other || !may_have_reached);
         is_silent.then_some((check, test))
     };
-    timeline.iter().filter_map(as_silent).collect()
+    evidence.entries.iter().filter_map(as_silent).collect()
 }

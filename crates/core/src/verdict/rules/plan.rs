@@ -28,17 +28,23 @@ pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPa
         );
         warnings.extend(unused_shared_verifier(cluster, &warnings));
     }
-    without_accepted(task, warnings)
+    without_accepted(warnings, |code, step| {
+        task.cluster
+            .as_ref()
+            .is_some_and(|cluster| cluster.accepts(code, step))
+    })
 }
 
 /// Removes duplicates, and the warnings that their step, a block around it or the multisuite accepts.
-pub(super) fn without_accepted(task: &Task, mut warnings: Vec<WeakPass>) -> Vec<WeakPass> {
+pub(super) fn without_accepted(
+    mut warnings: Vec<WeakPass>,
+    accepts: impl Fn(WarningCode, &[usize]) -> bool,
+) -> Vec<WeakPass> {
     let is_accepted = |warning: &WeakPass| {
-        let code = WarningCode::from_name(&warning.code);
-        task.cluster
-            .as_ref()
-            .zip(code)
-            .is_some_and(|(cluster, code)| cluster.accepts(code, &warning.step))
+        let is_accepted =
+            WarningCode::from_name(&warning.code).is_some_and(|code| accepts(code, &warning.step));
+        tracing::debug!(code = warning.code, step = ?warning.step, is_accepted, "{}", warning.message);
+        is_accepted
     };
     let mut seen = HashSet::new();
     warnings.retain(|it| !is_accepted(it) && seen.insert(it.to_string()));

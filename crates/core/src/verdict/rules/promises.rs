@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::members::list_incidents;
+use super::evidence::Evidence;
 use crate::matrix::{WarningCode, WeakPass};
 use crate::plan::and_more;
 use crate::timeline::{Entry, Observed};
@@ -12,9 +12,9 @@ const MAX_LISTED_NAMES: usize = 8;
 /// Names of faults or members, each with the step that has tried it.
 type Tried<'a> = HashSet<(&'a [usize], &'a str)>;
 
-pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
+pub(super) fn unkept_promises(evidence: &Evidence) -> Vec<WeakPass> {
     let (mut tried, mut hit) = (Tried::new(), Tried::new());
-    for entry in timeline {
+    for entry in &evidence.entries {
         if let Observed::FaultTried { fault, member } = &entry.observed {
             tried.insert((&entry.step, fault));
             hit.insert((&entry.step, member));
@@ -49,7 +49,7 @@ pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
             message.clone(),
             help,
         )),
-        Observed::ExitAfterUpdate { member, how } if !has_known_crash(timeline, member) => {
+        Observed::ExitAfterUpdate { member, how } if !has_known_crash(evidence, member) => {
             Some(WeakPass::new(
                 WarningCode::MemberDown,
                 step,
@@ -59,12 +59,16 @@ pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
         }
         _ => None,
     };
-    timeline.iter().filter_map(warning).collect()
+    evidence.entries.iter().filter_map(warning).collect()
 }
 
 /// Such a crash has a warning of its own.
-fn has_known_crash(timeline: &[Entry], member: &str) -> bool {
-    let mut states = list_incidents(timeline).into_iter().map(|it| it.state);
+fn has_known_crash(evidence: &Evidence, member: &str) -> bool {
+    let mut states = evidence
+        .members
+        .incidents
+        .iter()
+        .map(|incident| &incident.state);
     states.any(|it| it.member == member && !it.is_planned && it.change.is_crash())
 }
 

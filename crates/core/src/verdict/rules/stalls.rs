@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use banquet_sdk::wording;
 
-use super::evidence::{Evidence, FaultSpan, Timing};
-use super::faults::run_side_by_side;
+use super::evidence::{Evidence, FaultSpan};
+use crate::timeline::checks::Timing;
+
 use crate::event::Cause;
 use crate::matrix::{WarningCode, WeakPass};
 use crate::outcome::{Failure, FailureKind};
-use crate::plan::tree::Task;
 use crate::timeline::{Entry, Observed, Period};
 
 /// A machine that is only busy wakes a sleeping task much sooner.
@@ -103,7 +103,7 @@ pub struct FailedAttempt<'a> {
 
 impl FailedAttempt<'_> {
     /// The length of the stalls that can explain the failure; 0 if there are none.
-    pub fn find_stalled_time(&self, task: &Task, evidence: &Evidence, stalls: &[Period]) -> u64 {
+    pub fn find_stalled_time(&self, evidence: &Evidence, stalls: &[Period]) -> u64 {
         if let Some(limit) = self.expired_limit.filter(|_| !self.was_checked_again) {
             let stalled = stalled_time(stalls, limit);
             if stalled * 100 >= limit.length() * SHARE_OF_LIMIT {
@@ -111,7 +111,7 @@ impl FailedAttempt<'_> {
             }
         }
         let explains = |stall: &&Period| {
-            self.may_have_timed_out(**stall) || self.has_missed_fault(task, evidence, **stall)
+            self.may_have_timed_out(**stall) || self.has_missed_fault(evidence, **stall)
         };
         stalls.iter().filter(explains).map(|it| it.length()).sum()
     }
@@ -128,17 +128,14 @@ impl FailedAttempt<'_> {
     }
 
     /// Whether the stall used up the time of a fault that should have been in force for this step.
-    fn has_missed_fault(&self, task: &Task, evidence: &Evidence, stall: Period) -> bool {
-        let Some(cluster) = &task.cluster else {
-            return false;
-        };
+    fn has_missed_fault(&self, evidence: &Evidence, stall: Period) -> bool {
         evidence.faults.iter().any(|span| {
             let lost_time = span
                 .undo_began
                 .map(|at| Period::new(at, at + stall.length()));
             span.overlaps(stall.began, stall.ended)
                 && lost_time.is_some_and(|it| it.overlaps(self.period))
-                && run_side_by_side(cluster, self.step, &span.step)
+                && evidence.plan.run_side_by_side(self.step, &span.step)
         })
     }
 }
@@ -146,9 +143,7 @@ impl FailedAttempt<'_> {
 /// Replaces the result of a task whose `warnings` come from stalls. Without a gate, that is only
 /// needed if a check has missed its fault, because it might have failed there.
 pub(super) fn explain_warnings(
-    task: &Task,
     evidence: &Evidence,
-    timeline: &[Entry],
     warnings: &[WeakPass],
     gate: bool,
 ) -> Option<Failure> {
@@ -157,7 +152,7 @@ pub(super) fn explain_warnings(
             WarningCode::from_name(&warning.code)?,
             warning.step.get(..1)?,
         );
-        let stalls = stalls_of_step(timeline, step);
+        let stalls = stalls_of_step(&evidence.entries, step);
         let mut checks = evidence.observations.iter();
         let has_missed_fault = MISSED_FAULT.contains(&code)
             && checks.any(|it| it.step.starts_with(step) && it.timing != Timing::Recovery)
@@ -167,7 +162,7 @@ pub(super) fn explain_warnings(
             .then(|| undecided(&warning.message, stalled))
     };
     let has_other_reason =
-        !task.weak_passes.is_empty() || warnings.iter().any(|it| explain(it).is_none());
+        !evidence.plan.warnings.is_empty() || warnings.iter().any(|it| explain(it).is_none());
     if gate && has_other_reason {
         return None;
     }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::steady::Streak;
 use crate::timeline::{Period, Repetitions};
 
 /// Passes that were followed by a failure must be outdone by this factor, up to a limit. Otherwise a
@@ -61,12 +62,9 @@ impl Steadiness {
         if has_hung && !demands.allows_hangs {
             return true;
         }
-        let (since, has_enough_runs) = match measured.passing_since {
-            _ if demands.allows_errors => (measured.began, measured.runs >= demands.count),
-            Some(since) => (
-                since,
-                self.streak >= demands.count.saturating_add(self.extra_runs),
-            ),
+        let (since, passes, margin) = match measured.passing_since {
+            _ if demands.allows_errors => (measured.began, measured.runs, 0),
+            Some(since) => (since, self.streak, self.extra_runs),
             None => {
                 // A slow run may have met the trouble at its start, but a hang lasts until its end.
                 let failed_at = if has_hung && measured.runs > 1 {
@@ -77,7 +75,15 @@ impl Steadiness {
                 return failed_at - measured.began >= demands.within;
             }
         };
-        measured.passed = has_enough_runs && run.ended - since >= demands.length;
+        let streak = Streak {
+            passes: passes.into(),
+            time: run.ended - since,
+        };
+        let least = Streak {
+            passes: demands.count.into(),
+            time: demands.length,
+        };
+        measured.passed = streak.is_steady(least, margin.into());
         measured.passed
     }
 

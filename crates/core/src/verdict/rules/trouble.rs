@@ -2,6 +2,7 @@
 //! request, and lasts until the answers are steady again. Times are microseconds.
 
 use super::stalls::{undisturbed_time, with_aftermath};
+use super::steady::Streak;
 use crate::timeline::{Period, Unsteady};
 
 /// A change can cause the loss of a request that was sent this much earlier.
@@ -35,27 +36,32 @@ pub struct Trouble {
 /// separate outages.
 pub struct Pattern {
     /// Losses belong together unless there are this many answers, and this much time, between them.
-    answers: u64,
-    time: u64,
+    least: Streak,
     repetitions: usize,
     only_single_losses: bool,
 }
 
 pub const FLAPPING: Pattern = Pattern {
-    answers: 3,
-    time: 250_000,
+    least: Streak {
+        passes: 3,
+        time: 250_000,
+    },
     repetitions: 2,
     only_single_losses: false,
 };
 const FREQUENT: Pattern = Pattern {
-    answers: 10,
-    time: 1_000_000,
+    least: Streak {
+        passes: 10,
+        time: 1_000_000,
+    },
     repetitions: 3,
     only_single_losses: false,
 };
 const SPORADIC: Pattern = Pattern {
-    answers: 50,
-    time: 5_000_000,
+    least: Streak {
+        passes: 50,
+        time: 5_000_000,
+    },
     repetitions: 4,
     only_single_losses: true,
 };
@@ -94,7 +100,7 @@ impl Trouble {
 
     /// Whether a streak of answers is clearly longer than those within the trouble.
     fn is_unusual(&self, streak: u64) -> bool {
-        streak > 2 * self.longest_streak
+        Streak::of(streak).is_steady(Streak::of(1), 2 * self.longest_streak)
     }
 
     /// Whether a further change explains `next`, as in a rolling restart. It does not explain losses
@@ -135,7 +141,11 @@ impl Trouble {
 impl Pattern {
     /// Whether the answers between `trouble` and request `number` at `moment` end this pattern.
     fn is_steady(&self, trouble: &Trouble, number: u64, moment: u64) -> bool {
-        trouble.answers_until(number) >= self.answers && moment >= trouble.period.ended + self.time
+        let streak = Streak {
+            passes: trouble.answers_until(number),
+            time: moment.saturating_sub(trouble.period.ended),
+        };
+        streak.is_steady(self.least, 0)
     }
 
     fn continues(&self, trouble: &Trouble, next: &Trouble, changes: &[u64]) -> bool {

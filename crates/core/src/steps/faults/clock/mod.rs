@@ -71,6 +71,10 @@ impl DescribeFault for Clock {
 
 #[async_trait]
 impl Fault for Clock {
+    fn harm(&self) -> Harm {
+        Harm::Slows
+    }
+
     async fn prepare(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         let Some(survey) = Survey::take(target).await? else {
             return Ok(());

@@ -58,6 +58,14 @@ impl DescribeFault for Stress {
 
 #[async_trait]
 impl Fault for Stress {
+    fn harm(&self) -> Harm {
+        if self.memory > 0 {
+            Harm::Starves
+        } else {
+            Harm::Slows
+        }
+    }
+
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         self.call(target, "stress").await
     }

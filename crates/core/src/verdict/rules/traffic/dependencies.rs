@@ -1,9 +1,10 @@
-//! Finds out from the traffic of a run which members a service uses.
+//! Finds the edges of the graph along which a service can pass on a request, by the way they were used.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::timeline::traffic::{FlowTotal, Gap, TrafficPeriod};
-use crate::timeline::{Entry, Observed};
+use crate::timeline::{Graph, Observed};
+use crate::verdict::rules::evidence::Evidence;
 
 /// An instance, or `None` for the workstation.
 pub(super) type Node<'a> = Option<&'a str>;
@@ -39,31 +40,23 @@ struct Habit {
 }
 
 impl<'a> Dependencies<'a> {
-    /// `periods` are those of `timeline`, each with its end.
-    pub fn new(timeline: &'a [Entry], periods: &[(&'a TrafficPeriod, u64)]) -> Self {
-        let mut ports: BTreeMap<Node<'_>, BTreeSet<u16>> = BTreeMap::new();
-        let (mut flows, mut observers) =
-            (Vec::new(), vec![BTreeMap::<_, bool>::new(); periods.len()]);
-        for entry in timeline {
+    /// `periods` are those of `evidence`, each with its end.
+    pub fn new(evidence: &'a Evidence, periods: &[(&'a TrafficPeriod, u64)]) -> Self {
+        let graph = &evidence.members.graph;
+        let mut flows = Vec::new();
+        let mut observers = vec![BTreeMap::<_, bool>::new(); periods.len()];
+        for entry in &evidence.entries {
             match &entry.observed {
-                Observed::Member(it) if it.ports.is_some() => {
-                    ports
-                        .entry(Some(&it.member))
-                        .or_default()
-                        .extend(it.ports.iter().flatten());
-                }
-                Observed::Check {
-                    began,
-                    observer: Some(observer),
-                    properties,
-                    ..
-                } => {
-                    let first = periods.partition_point(|(_, ended)| ended <= began);
+                Observed::Check(check) => {
+                    let Some(observer) = &check.viewpoint.observer else {
+                        continue;
+                    };
+                    let first = periods.partition_point(|(_, ended)| *ended <= check.began);
                     for index in
                         (first..periods.len()).take_while(|it| periods[*it].0.began < entry.at)
                     {
                         *observers[index].entry(observer.as_str()).or_default() |=
-                            properties.is_delimited;
+                            check.properties.is_delimited;
                     }
                 }
                 Observed::Flow(flow) => flows.push(flow),
@@ -71,24 +64,25 @@ impl<'a> Dependencies<'a> {
             }
         }
         let mut dependencies = Self::default();
-        let clients = flows
-            .iter()
-            .map(|it| (it.from.as_deref(), it.to.as_deref()))
-            .collect();
         for ((period, _), observers) in periods.iter().zip(&observers) {
-            dependencies.add_period(period, observers, &clients);
+            dependencies.add_period(period, observers, graph);
         }
         for flow in flows {
-            dependencies.add_flow(flow, ports.get(&flow.from.as_deref()));
+            dependencies.add_flow(
+                flow,
+                flow.from
+                    .as_ref()
+                    .and_then(|client| graph.listeners.get(client)),
+            );
         }
-        dependencies.add_portless_peers(&clients);
+        dependencies.add_portless_peers(graph);
         dependencies
     }
 
     /// Services that talk without ports, as with VRRP, use each other.
-    fn add_portless_peers(&mut self, clients: &BTreeSet<Pair<'a>>) {
+    fn add_portless_peers(&mut self, graph: &Graph) {
         for (&(from, to), habit) in &self.habits {
-            let has_flow = clients.contains(&(from, to)) || clients.contains(&(to, from));
+            let has_flow = is_client(graph, (from, to)) || is_client(graph, (to, from));
             let are_members = from.is_some() && to.is_some() && from != to;
             if are_members && !has_flow && habit.connections > 0 && habit.is_of_service {
                 self.uses.entry(from).or_default().insert(to);
@@ -102,7 +96,7 @@ impl<'a> Dependencies<'a> {
         &mut self,
         period: &'a TrafficPeriod,
         observers: &BTreeMap<&str, bool>,
-        clients: &BTreeSet<Pair<'a>>,
+        graph: &Graph,
     ) {
         let links = || {
             let active = period
@@ -111,7 +105,7 @@ impl<'a> Dependencies<'a> {
                 .filter(|it| it.attempts + it.messages > 0);
             active.map(|it| ((it.from.as_deref(), it.to.as_deref()), it))
         };
-        let requests = links().filter(|(pair, _)| pair.0 == pair.1 || clients.contains(pair));
+        let requests = links().filter(|(pair, _)| pair.0 == pair.1 || is_client(graph, *pair));
         let mut asked: BTreeSet<_> = requests.map(|((_, server), _)| server).collect();
         asked.extend(
             period
@@ -181,7 +175,7 @@ impl<'a> Dependencies<'a> {
         self.uses.get(&node).into_iter().flatten().copied()
     }
 
-    pub fn are_replicas(&self, a: Node<'a>, b: Node<'a>) -> bool {
+    pub fn has_replication(&self, a: Node<'a>, b: Node<'a>) -> bool {
         self.replications.contains(&(a, b))
     }
 
@@ -193,4 +187,9 @@ impl<'a> Dependencies<'a> {
     pub fn connects_in_background(&self, from: Node<'a>, to: Node<'a>) -> bool {
         from.is_some() && from != to && self.habit(from, to).is_spontaneous
     }
+}
+
+/// The workstation is the client of all members.
+fn is_client(graph: &Graph, (from, to): Pair<'_>) -> bool {
+    to.is_some_and(|server| from.is_none_or(|client| graph.uses(client, server)))
 }

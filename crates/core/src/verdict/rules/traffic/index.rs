@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use banquet_sdk::monitor::{PacketCounts, Protocol};
 
 use super::dependencies::{Dependencies, Node};
-use crate::timeline::traffic::{CheckProperties, FaultProperties, Gap, Lookups, TrafficPeriod};
-use crate::timeline::{Entry, Observed, Period};
-use crate::verdict::rules::evidence::{Evidence, FaultClass, FaultSpan, Observation};
+use crate::timeline::traffic::{FaultClass, FaultProperties, Gap, Lookups, TrafficPeriod};
+use crate::timeline::{Observed, Period};
+use crate::verdict::rules::evidence::{Evidence, FaultSpan, Observation};
 
 /// The sum of the periods that overlap a window.
 #[derive(Default)]
@@ -37,48 +37,29 @@ type Answer = (bool, u64);
 pub(crate) struct Measurements<'a> {
     /// In order, each with its end.
     periods: Vec<(&'a TrafficPeriod, u64)>,
-    /// By the step and the start of the attempt.
-    checks: HashMap<(&'a [usize], u64), &'a CheckProperties>,
     /// By the hash of the question.
     answers: HashMap<u64, BTreeMap<Answer, Vec<&'a Observation>>>,
-    faults: HashMap<usize, &'a FaultProperties>,
     /// By the index of the fault: the traffic of all its time.
     fault_activities: HashMap<usize, Activity<'a>>,
-    network_owners: HashMap<&'a str, &'a str>,
+    evidence: &'a Evidence,
     pub(super) dependencies: Dependencies<'a>,
 }
 
 impl<'a> Measurements<'a> {
-    pub fn new(evidence: &'a Evidence, timeline: &'a [Entry]) -> Self {
-        let mut index = Self {
-            periods: Vec::new(),
-            checks: HashMap::new(),
-            answers: HashMap::new(),
-            faults: HashMap::new(),
-            network_owners: HashMap::new(),
-            dependencies: Dependencies::default(),
-            fault_activities: HashMap::new(),
-        };
-        for entry in timeline {
-            match &entry.observed {
-                Observed::Traffic(period) => index.periods.push((period, entry.at)),
-                Observed::Check {
-                    began, properties, ..
-                } => {
-                    index.checks.insert((&entry.step, *began), properties);
-                }
-                Observed::Fault(fault) => {
-                    index
-                        .faults
-                        .insert(fault.properties.index, &fault.properties);
-                }
-                Observed::SharedNetwork { member, owner } => {
-                    index.network_owners.insert(member, owner);
-                }
-                _ => {}
+    pub fn new(evidence: &'a Evidence) -> Self {
+        let mut periods = Vec::new();
+        for entry in &evidence.entries {
+            if let Observed::Traffic(period) = &entry.observed {
+                periods.push((period, entry.at));
             }
         }
-        index.dependencies = Dependencies::new(timeline, &index.periods);
+        let mut index = Self {
+            dependencies: Dependencies::new(evidence, &periods),
+            periods,
+            answers: HashMap::new(),
+            fault_activities: HashMap::new(),
+            evidence,
+        };
         let spans = evidence
             .faults
             .iter()
@@ -88,7 +69,7 @@ impl<'a> Measurements<'a> {
             .filter_map(|(number, it)| Some((number, index.activity(it.period())?)))
             .collect();
         for observation in &evidence.observations {
-            if let Some((question, answer)) = index.answer_of(observation) {
+            if let Some((question, answer)) = Self::answer_of(observation) {
                 index
                     .answers
                     .entry(question)
@@ -101,28 +82,18 @@ impl<'a> Measurements<'a> {
         index
     }
 
-    pub fn fault(&self, index: usize) -> Option<&'a FaultProperties> {
-        self.faults.get(&index).copied()
-    }
-
     pub(super) fn activity_under(&self, fault: &FaultProperties) -> Option<&Activity<'a>> {
         self.fault_activities.get(&fault.index)
     }
 
-    pub fn check(&self, observation: &Observation) -> Option<&'a CheckProperties> {
-        self.checks
-            .get(&(&observation.step[..], observation.began))
-            .copied()
-    }
-
-    fn answer_of(&self, observation: &Observation) -> Option<(u64, Answer)> {
-        let (question, demand) = self.check(observation)?.identity?;
+    fn answer_of(observation: &Observation) -> Option<(u64, Answer)> {
+        let (question, demand) = observation.properties.identity?;
         Some((question, (observation.failure.is_none(), demand)))
     }
 
     /// Whether the same question had another answer just before the fault, or else just after it.
     pub fn has_result_changed(&self, observation: &Observation, span: &FaultSpan) -> bool {
-        let Some((question, own)) = self.answer_of(observation) else {
+        let Some((question, own)) = Self::answer_of(observation) else {
             return false;
         };
         let Some(answers) = self.answers.get(&question).filter(|it| it.len() > 1) else {
@@ -149,9 +120,11 @@ impl<'a> Measurements<'a> {
     /// The node whose counters have the packets of `instance`.
     pub(super) fn node(&self, instance: &'a str) -> Node<'a> {
         Some(
-            self.network_owners
-                .get(instance)
-                .copied()
+            self.evidence
+                .members
+                .member(instance)
+                .network_owner
+                .as_deref()
                 .unwrap_or(instance),
         )
     }

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use super::dependencies::Node;
 use super::index::{Activity, Measurements};
 use crate::timeline::Period;
-use crate::timeline::traffic::{FaultProperties, Gap};
-use crate::verdict::rules::evidence::{FaultClass, FaultSpan, Observation, Timing};
+use crate::timeline::checks::Timing;
+use crate::timeline::traffic::{FaultClass, FaultProperties, Gap};
+use crate::verdict::rules::evidence::{FaultSpan, Observation};
 
 /// No command gives up on a request in fewer microseconds.
 const SHORTEST_TIMEOUT: u64 = 90_000;
@@ -108,11 +109,7 @@ impl<'a> Reach<'_, 'a> {
     }
 
     fn uses_workstation(&self) -> bool {
-        self.observer.is_none()
-            || self
-                .measurements
-                .check(self.observation)
-                .is_some_and(|it| it.uses_workstation)
+        self.observer.is_none() || self.observation.properties.uses_workstation
     }
 
     fn is_victim(&self, node: Node<'a>) -> bool {
@@ -180,7 +177,10 @@ impl<'a> Reach<'_, 'a> {
                     .under_fault
                     .unwrap_or(&self.activity)
                     .has_packets(service, used)
-                    || self.measurements.dependencies.are_replicas(service, used)
+                    || self
+                        .measurements
+                        .dependencies
+                        .has_replication(service, used)
                 {
                     self.links.insert((service, used));
                     // The answer to the check is not a request to its member.
@@ -269,11 +269,7 @@ impl<'a> Reach<'_, 'a> {
             .gaps
             .iter()
             .any(|(node, gap)| *gap == Gap::Off && self.is_victim(*node));
-        let mut peers = self
-            .measurements
-            .check(self.observation)
-            .into_iter()
-            .flat_map(|it| &it.peers);
+        let mut peers = self.observation.properties.peers.iter();
         let has_address =
             self.uses_workstation() && peers.any(|it| self.is_victim(self.measurements.node(it)));
         if self.span.class != FaultClass::Machine {
@@ -317,9 +313,10 @@ impl<'a> Reach<'_, 'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::timeline::checks::Viewpoint;
     use crate::timeline::traffic::{Link, Lookups, TrafficPeriod};
     use crate::timeline::{Entry, Observed};
-    use crate::verdict::rules::evidence::{Evidence, Viewpoint};
+    use crate::verdict::rules::{Evidence, FaultSpan, Observation};
 
     /// There are three periods: app connects to db, db goes down, and db is off.
     fn find_with_lookup_in(period: usize, check_began: u64) -> Finding {
@@ -367,9 +364,21 @@ mod tests {
             ended: 30,
             failure: None,
         };
-        let (evidence, fault) = (Evidence::default(), FaultProperties::default());
-        let measurements = Measurements::new(&evidence, &timeline);
-        find_contact(&measurements, &check, &span, span.period(), Some(&fault))
+        let released = Evidence {
+            faults: vec![span],
+            observations: vec![check],
+            facts: Vec::new(),
+        };
+        let mut evidence = crate::compat::evidence::read_evidence(None, released);
+        evidence.entries = timeline.into();
+        let span = &evidence.faults[0];
+        find_contact(
+            &Measurements::new(&evidence),
+            &evidence.observations[0],
+            span,
+            span.period(),
+            Some(&span.properties),
+        )
     }
 
     #[test]

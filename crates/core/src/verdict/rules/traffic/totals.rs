@@ -1,27 +1,19 @@
 //! Counts the packets that were exposed to each fault.
 
 use super::index::Measurements;
-use crate::timeline::traffic::{FaultProperties, FaultTotal, Gap, Link};
-use crate::timeline::{Entry, Period};
-use crate::verdict::rules::evidence::{Evidence, FaultClass, FaultSpan};
+use crate::timeline::Period;
+use crate::timeline::traffic::{FaultClass, FaultProperties, FaultTotal, Gap, Link};
+use crate::verdict::rules::evidence::{Evidence, FaultSpan};
 
-/// The totals of `faults`, each with its step.
-pub(crate) fn count_fault_packets(
-    faults: Vec<FaultProperties>,
-    evidence: &Evidence,
-    timeline: &[Entry],
-) -> Vec<(Vec<usize>, FaultTotal)> {
-    let measurements = Measurements::new(evidence, timeline);
-    let count = |properties: FaultProperties| {
-        let span = evidence.faults.get(properties.index)?;
+/// The totals of all faults, each with its step.
+pub(crate) fn count_fault_packets(evidence: &Evidence) -> Vec<(Vec<usize>, FaultTotal)> {
+    let measurements = std::cell::LazyCell::new(|| Measurements::new(evidence));
+    let count = |span: &FaultSpan| {
+        let properties = span.properties.clone();
         let links = list_exposed_links(&measurements, span, &properties);
         let total = FaultTotal {
             text: span.text.clone(),
-            class: match span.class {
-                FaultClass::Network => "network",
-                FaultClass::Dns => "dns",
-                FaultClass::Machine | FaultClass::Converge => "machine",
-            },
+            class: span.class,
             groups: span.groups.clone(),
             began: span.from,
             ended: span.until,
@@ -36,9 +28,13 @@ pub(crate) fn count_fault_packets(
             links: links.unwrap_or_default(),
             properties,
         };
-        Some((span.step.clone(), total))
+        (span.step.clone(), total)
     };
-    faults.into_iter().filter_map(count).collect()
+    let faults = evidence
+        .faults
+        .iter()
+        .filter(|span| span.class != FaultClass::Converge);
+    faults.map(count).collect()
 }
 
 fn count_lookups(measurements: &Measurements<'_>, span: &FaultSpan) -> Option<u64> {

@@ -1,5 +1,7 @@
 //! `kitchen report`: shows a recorded run again.
 
+mod judge;
+
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -11,9 +13,9 @@ use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::show::program;
 use crate::cli::terminal::{mask, streams};
-use crate::cli::{completion, provenance, records};
+use crate::cli::{completion, provenance, records, trace};
 use crate::report::merge::Merge;
-use crate::report::{Format, Replay, put, safe};
+use crate::report::{Format, Level, Replay, put, safe};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
@@ -27,6 +29,26 @@ pub struct Report {
     /// Merge shards even if their kitchen files differ
     #[arg(long, requires = "merge")]
     pub allow_different_files: bool,
+    /// Judge the stored observations again, without machines, and exit with the code of that verdict.
+    /// RUN may also be the folder of a run [default: the newest test]
+    #[arg(long, conflicts_with = "merge")]
+    pub judge: bool,
+    /// Judge as a release gate [default: as the run was judged]
+    #[arg(long, requires = "judge", overrides_with = "no_gate")]
+    pub gate: bool,
+    /// Accept weak passes, even if the run was a gate
+    #[arg(long, requires = "judge")]
+    pub no_gate: bool,
+    /// With `debug`, show why the verdict decides as it does
+    #[arg(
+        short,
+        long,
+        value_enum,
+        ignore_case = true,
+        value_name = "LEVEL",
+        requires = "judge"
+    )]
+    pub log_level: Option<Level>,
     /// Format of the report
     #[arg(short, long, value_enum, default_value = "terminal")]
     pub format: Format,
@@ -43,18 +65,34 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
     if !report.merge.is_empty() {
         return merge(report);
     }
-    let entry = records::open()?
-        .find(report.run.as_deref())
-        .map_err(|error| {
-            CliError::usage(error.to_string(), ["`kitchen runs` lists what there is."])
-        })?;
-    let replay = records::replay(&entry).map_err(|message| {
-        let hint = "If a newer version of the kitchen wrote this record, use that version.";
-        CliError::new(Exit::Infrastructure, message, [hint])
-    })?;
+    if report.judge {
+        trace::set_level(report.log_level.unwrap_or(Level::Info));
+        let entry = judge::find_test(report.run.as_deref())?.map_or_else(|| find(report), Ok)?;
+        let gate = (report.gate || report.no_gate).then_some(report.gate);
+        let (_directory, replay) = judge::judge(&entry, read(&entry)?, gate)?;
+        let cause = replay.verdict.cause;
+        write(report, replay)?;
+        return Ok(cause.map_or(Exit::Success, Exit::from));
+    }
+    let entry = find(report)?;
+    let replay = read(&entry)?;
     remark(&entry, &replay);
     write(report, replay)?;
     Ok(Exit::Success)
+}
+
+fn find(report: &Report) -> Result<Entry, CliError> {
+    let found = records::open()?.find(report.run.as_deref());
+    found.map_err(|error| {
+        CliError::usage(error.to_string(), ["`kitchen runs` lists what there is."])
+    })
+}
+
+fn read(entry: &Entry) -> Result<Replay, CliError> {
+    records::replay(entry).map_err(|message| {
+        let hint = "If a newer version of the kitchen wrote this record, use that version.";
+        CliError::new(Exit::Infrastructure, message, [hint])
+    })
 }
 
 fn merge(report: &Report) -> Result<Exit, CliError> {

@@ -1,0 +1,118 @@
+//! What the verdict needs to know of the plan. A timeline begins with it, so that it can be judged alone.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::matrix::{WarningCode, WeakPass};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Outline {
+    /// By instance.
+    pub members: BTreeMap<String, MemberOutline>,
+    /// The codes of the warnings that the multisuite accepts.
+    pub accepted: Vec<String>,
+    /// The weak passes that the plan alone has shown.
+    pub warnings: Vec<WeakPass>,
+    /// By path. Each has a line of its own in the file.
+    #[serde(skip)]
+    pub steps: BTreeMap<Vec<usize>, StepOutline>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MemberOutline {
+    pub suite: String,
+    /// Whether the kitchen starts its service again after a fault.
+    pub restarts_service: bool,
+    /// Whether a step creates or destroys it.
+    pub may_be_absent: bool,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StepOutline {
+    pub word: String,
+    pub title: String,
+    pub accepted: Vec<String>,
+    pub traits: Vec<Trait>,
+    /// For a block: the number of its first children that end with the others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub background: Option<usize>,
+    /// For a step that must fail, or is in a block that must.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<Box<CommandFacts>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Trait {
+    /// Its children are meant to overlap in time.
+    Parallel,
+    /// Each of its children is a test of its own.
+    EqualBranches,
+    Check,
+    /// It runs a command once, and demands only the exit code 0.
+    PlainCommand,
+    /// It sets one fault that ends with it, like a reboot.
+    MomentaryFault,
+    MustFail,
+    /// Its `expect_failure` says how it must fail.
+    FailureReason,
+}
+
+impl StepOutline {
+    pub fn has(&self, wanted: Trait) -> bool {
+        self.traits.contains(&wanted)
+    }
+}
+
+impl Outline {
+    /// Whether the step at `path`, a block around it or the multisuite accepts this warning.
+    pub fn accepts(&self, code: WarningCode, path: &[usize]) -> bool {
+        let steps = (1..=path.len()).filter_map(|end| self.steps.get(&path[..end]));
+        let mut accepted = steps.flat_map(|step| &step.accepted).chain(&self.accepted);
+        accepted.any(|name| name == code.name())
+    }
+
+    pub fn step_has(&self, path: &[usize], wanted: Trait) -> bool {
+        self.steps.get(path).is_some_and(|step| step.has(wanted))
+    }
+
+    pub fn suite_of<'a>(&'a self, instance: &'a str) -> &'a str {
+        self.members
+            .get(instance)
+            .map_or(instance, |member| &member.suite)
+    }
+
+    /// Whether the two steps are in branches of a block that overlap in time.
+    pub fn run_side_by_side(&self, first: &[usize], second: &[usize]) -> bool {
+        let depth = first
+            .iter()
+            .zip(second)
+            .take_while(|(one, other)| one == other)
+            .count();
+        let (Some(one), Some(other)) = (first.get(depth), second.get(depth)) else {
+            return false;
+        };
+        self.steps.get(&first[..depth]).is_some_and(|block| {
+            block.has(Trait::Parallel)
+                && block
+                    .background
+                    .is_none_or(|count| *one.min(other) <= count)
+        })
+    }
+}
+
+/// The properties of a check's command or URL that can explain its failure.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CommandFacts {
+    pub misspelt_expression: Option<String>,
+    /// A host that it connects to, and that looks like a member but is none.
+    pub unknown_host: Option<String>,
+    /// Whether its exit code may be that of curl.
+    pub runs_curl: bool,
+    pub named_suites: Vec<String>,
+}

@@ -1,0 +1,173 @@
+//! Decides about each change of a member's power, ports and `ready`.
+
+use super::ruling::{
+    BRIEF_CLOSURE, DOWN_UNDER_FAULT, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
+    is_reaction_to_fault,
+};
+use super::tracks::Incident;
+use crate::timeline::Period;
+use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT, Harm, Means};
+use crate::verdict::rules::evidence::Evidence;
+
+impl Incident {
+    /// Such as `db stopped listening on 5432`.
+    pub fn describe(&self, evidence: &Evidence) -> String {
+        format!(
+            "{} {}",
+            evidence.plan.suite_of(&self.state.member),
+            self.state.change
+        )
+    }
+
+    pub(super) fn judge(&self, evidence: &Evidence) -> Finding<'_> {
+        Finding {
+            at: self.at,
+            step: &self.step,
+            member: &self.state.member,
+            unit: None,
+            text: self.describe(evidence),
+            ended: self.end.map(|end| end.at),
+            ruling: self.rule(evidence),
+        }
+    }
+
+    pub(super) fn rule(&self, evidence: &Evidence) -> Ruling {
+        let state = &self.state;
+        if state.is_finished() && state.is_presumed_job {
+            return self.rule_on_presumed_job(evidence);
+        }
+        match state.change {
+            _ if state.is_finished() => Ruling::Harmless("it may end"),
+            _ if state.is_planned => self.rule_on_planned(evidence),
+            change if change.is_from_outside() => Ruling::Interference,
+            Change::Ended(_) | Change::Restarted(_) if state.may_exit => Ruling::Allowed,
+            _ if state.may_exit => Ruling::Harmless("it may end"),
+            Change::PortClosed { was_idle, .. } => self.rule_on_port(evidence, was_idle),
+            Change::NotReady {
+                is_final: false, ..
+            } => Ruling::Harmless("it had time to recover"),
+            _ => Ruling::Breakdown,
+        }
+    }
+
+    fn rule_on_planned(&self, evidence: &Evidence) -> Ruling {
+        let state = &self.state;
+        let track = evidence.members.member(&state.member);
+        if self.end.is_some() {
+            return Ruling::Harmless("a step or fault has caused it, and it is over");
+        }
+        let harm = match self.cause {
+            Some(Means::Fault(harm)) => harm,
+            _ if state.change == Change::Removed => {
+                return Ruling::Harmless("a step has removed it");
+            }
+            _ => return INTENDED,
+        };
+        if self.is_of_port() && track.is_off {
+            return Ruling::Harmless("the whole member is off");
+        }
+        let mut tracks = evidence.members.with_network_owner(&state.member);
+        let is_in_force = tracks.any(|track| {
+            track
+                .interventions
+                .running()
+                .any(|means| means.can_cause(state.change))
+        });
+        // A member can come back in another role, which has fewer ports.
+        let is_serving = track.ready_at > self.at || track.service_ports().next().is_some();
+        let member = evidence.plan.members.get(&state.member);
+        match harm {
+            Harm::Starves if is_in_force => DOWN_UNDER_FAULT,
+            _ if is_in_force => Ruling::Harmless("its fault is still in force"),
+            _ if state.is_presumed_job => Ruling::Quit,
+            _ if state.may_exit => Ruling::Named("and is still down, which its settings allow"),
+            Harm::Starves => Ruling::NotRecovered,
+            _ if !self.is_of_port() => Ruling::NotRecovered,
+            _ if !is_serving && member.is_some_and(|member| member.restarts_service) => {
+                Ruling::NotRecovered
+            }
+            _ => NOT_STARTED,
+        }
+    }
+
+    fn rule_on_port(&self, evidence: &Evidence, was_idle: bool) -> Ruling {
+        let member = &self.state.member;
+        let period = Period::new(self.state.since, self.at);
+        // Some services close their port on purpose for as long as they cannot reach their peers.
+        let interventions = evidence.members.member(member).interventions.during(period);
+        let cuts =
+            interventions.filter(|intervention| intervention.means == Means::Fault(Harm::Cuts));
+        let cut_until = cuts.map(|cut| cut.ended).max();
+        let Some(end) = self.end else {
+            return if cut_until == Some(u64::MAX) {
+                DOWN_UNDER_FAULT
+            } else {
+                Ruling::Breakdown
+            };
+        };
+        if cut_until.is_some() {
+            Ruling::Harmless("the member was cut off")
+        } else if find_running_test(evidence, member, self.at).is_some() {
+            Ruling::Harmless("a test may have restarted it")
+        } else if !was_idle && end.at.saturating_sub(self.at) < BRIEF_CLOSURE {
+            Ruling::Harmless("it listens anew after each client")
+        } else if !end.is_planned && is_reaction_to_fault(evidence, member, period) {
+            Ruling::Harmless("it has recovered from a fault by itself")
+        } else {
+            Ruling::Breakdown
+        }
+    }
+
+    /// Nothing says whether the service is a job or a worker, so the circumstances of its exit decide.
+    fn rule_on_presumed_job(&self, evidence: &Evidence) -> Ruling {
+        let tracks = &evidence.members;
+        let member = self.state.member.as_str();
+        let has_finished_before = tracks.incidents.iter().any(|earlier| {
+            earlier.at < self.at
+                && earlier.state.member == member
+                && earlier.state.is_finished()
+                && earlier.cause.is_none()
+        });
+        if self.state.since == 0 || has_finished_before {
+            return Ruling::Harmless("it had ended by itself before");
+        }
+        if self.cause.is_some_and(|means| means >= Means::Driver) {
+            return self.rule_on_planned(evidence);
+        }
+        let needed = tracks.needed_by(member);
+        let has_lost_server = tracks.incidents.iter().any(|other| {
+            other.at <= self.at
+                && !other.state.is_finished()
+                && other.state.member != member
+                && needed.contains(other.state.member.as_str())
+        });
+        let mut ports = tracks.graph.listeners.get(member).into_iter().flatten();
+        let is_server = ports.any(|port| *port < FIRST_EPHEMERAL_PORT)
+            && tracks.member(member).network_owner.is_none();
+        if has_lost_server || tracks.has_outage(member, Period::new(0, self.at)) {
+            Ruling::Quit
+        } else if self.cause.is_some() {
+            self.rule_on_planned(evidence)
+        } else if is_server {
+            Ruling::Quit
+        } else {
+            Ruling::Named(
+                "and is taken as a job; if it must keep running, give it a health check or `restart: always`",
+            )
+        }
+    }
+}
+
+/// Whether it may explain the failure of a step that ran since `began`. The file itself tells of faults.
+pub(crate) fn is_cause_of_failure(incident: &Incident, evidence: &Evidence, began: u64) -> bool {
+    let ruling = incident.rule(evidence);
+    let state = &incident.state;
+    match state.change {
+        _ if state.is_finished() => ruling.is_warning(),
+        change if state.is_planned => {
+            !matches!(ruling, Ruling::Harmless(_)) && !change.is_from_outside()
+        }
+        Change::Ended(_) | Change::Restarted(_) => true,
+        _ => ruling.is_warning() || incident.end.is_none_or(|end| end.at > began),
+    }
+}

@@ -1,0 +1,165 @@
+//! Decides about each failure and each restart of a unit of systemd.
+
+use std::collections::{HashMap, HashSet};
+
+use super::ruling::{
+    DOWN_UNDER_FAULT, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
+    is_reaction_to_fault,
+};
+use super::tracks::TERMINATED;
+use crate::timeline::members::{Harm, Means};
+use crate::timeline::units::{UnitEnd, UnitEnding};
+use crate::timeline::{Observed, Period};
+use crate::verdict::rules::evidence::Evidence;
+
+/// A worker may finish its work for this many microseconds after a command has asked it to end.
+const SHUTDOWN_TIME: u64 = 10_000_000;
+const SIGKILL: i64 = 9;
+/// The exit code of a script whose program got that signal.
+const KILLED: i64 = 128 + SIGKILL;
+
+/// The last end of each unit that may explain the failure of a step.
+pub(crate) fn list_unit_failures(evidence: &Evidence) -> Vec<Finding<'_>> {
+    let mut findings = judge_units(evidence);
+    let mut seen = HashSet::new();
+    findings.reverse();
+    findings.retain(|finding| {
+        !matches!(finding.ruling, Ruling::Harmless(_))
+            && seen.insert((finding.member, finding.unit))
+    });
+    findings
+}
+
+pub(super) fn judge_units(evidence: &Evidence) -> Vec<Finding<'_>> {
+    let mut ends = Vec::new();
+    let mut last_ends = HashMap::new();
+    let mut failed_at_boot = HashSet::new();
+    let mut down = HashMap::new();
+    for entry in &evidence.entries {
+        match &entry.observed {
+            Observed::Unit(end) => {
+                last_ends.insert((&end.member, &end.unit), ends.len());
+                failed_at_boot.extend(end.at_boot.then_some((&end.member, &end.unit)));
+                ends.push((entry, end));
+            }
+            Observed::UnitsRead {
+                member,
+                down: units,
+            } => {
+                down.insert(member, units);
+            }
+            _ => {}
+        }
+    }
+    let mut judge = Judge {
+        evidence,
+        used_excuses: HashSet::new(),
+    };
+    let mut findings = Vec::new();
+    for (index, (entry, end)) in ends.into_iter().enumerate() {
+        let key = (&end.member, &end.unit);
+        let is_down = last_ends[&key] == index
+            && down
+                .get(&end.member)
+                .is_some_and(|units| units.contains(&end.unit));
+        let ruling = if end.is_job {
+            Ruling::Harmless("it is a job")
+        } else if failed_at_boot.contains(&key) {
+            Ruling::Harmless("it had failed at the boot")
+        } else if end.was_stopping {
+            Ruling::Harmless("systemd was asked to stop it")
+        } else {
+            judge.rule(end, Period::new(end.since, entry.at), is_down)
+        };
+        findings.push(Finding {
+            at: entry.at,
+            step: &entry.step,
+            member: &end.member,
+            unit: Some(&end.unit),
+            text: format!(
+                "the unit {} of {} {end}",
+                end.unit,
+                evidence.plan.suite_of(&end.member)
+            ),
+            ended: (!is_down).then_some(entry.at),
+            ruling,
+        });
+    }
+    findings
+}
+
+/// Whether it looks like the answer to a request to end.
+fn is_orderly(ending: UnitEnding) -> bool {
+    matches!(
+        ending,
+        UnitEnding::Clean | UnitEnding::Unknown | UnitEnding::Exit(TERMINATED)
+    )
+}
+
+fn is_kill(ending: UnitEnding) -> bool {
+    matches!(
+        ending,
+        UnitEnding::Signal(SIGKILL) | UnitEnding::Exit(KILLED)
+    )
+}
+
+struct Judge<'a> {
+    evidence: &'a Evidence,
+    /// Members and units, each with the start of the command that has explained an orderly end, or with
+    /// `None` for a crash.
+    used_excuses: HashSet<(&'a str, &'a str, Option<u64>)>,
+}
+
+impl<'a> Judge<'a> {
+    fn rule(&mut self, end: &'a UnitEnd, period: Period, is_down: bool) -> Ruling {
+        let tracks = &self.evidence.members;
+        let acting = tracks.member(&end.member).interventions.during(period);
+        let means = acting.map(|intervention| intervention.means);
+        let cause = means
+            .filter(|means| means.can_end_programs() && *means != Means::Check)
+            .max();
+        let is_reaction = is_reaction_to_fault(self.evidence, &end.member, period);
+        let is_crash = !is_orderly(end.ending) && !is_kill(end.ending);
+        if cause.is_none() && !is_reaction && !self.is_explained_by_command(end, period) {
+            return Ruling::Breakdown;
+        }
+        if !is_down {
+            return match cause {
+                None if is_reaction => Ruling::Named("which a fault can have caused"),
+                None if is_crash => INTENDED,
+                _ => Ruling::Harmless("a step or fault has caused it, and it is over"),
+            };
+        }
+        let after_the_run = Period::new(u64::MAX, u64::MAX);
+        match cause {
+            _ if is_reaction && tracks.has_outage(&end.member, after_the_run) => DOWN_UNDER_FAULT,
+            Some(Means::Fault(Harm::Kills | Harm::Any)) => NOT_STARTED,
+            Some(Means::Fault(_)) => Ruling::NotRecovered,
+            _ if is_crash => Ruling::NotRecovered,
+            _ => INTENDED,
+        }
+    }
+
+    /// A command explains any kill, but only one orderly end. All commands together explain one crash,
+    /// because a row of them would otherwise hide a crash loop.
+    fn is_explained_by_command(&mut self, end: &'a UnitEnd, mut period: Period) -> bool {
+        if is_orderly(end.ending) {
+            period.began = period.began.saturating_sub(SHUTDOWN_TIME);
+        }
+        let acting = self
+            .evidence
+            .members
+            .member(&end.member)
+            .interventions
+            .during(period);
+        let commands = acting.filter(|intervention| intervention.means == Means::Check);
+        let command = commands.map(|command| command.began).max();
+        let Some(began) =
+            command.or_else(|| find_running_test(self.evidence, &end.member, period.ended))
+        else {
+            return false;
+        };
+        let excuse = is_orderly(end.ending).then_some(began);
+        is_kill(end.ending) || self.used_excuses.insert((&end.member, &end.unit, excuse))
+    }
+}
