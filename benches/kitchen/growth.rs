@@ -1,6 +1,6 @@
-//! How the time of planning grows with the input. Linear growth gives a ratio of at most 10.
+//! How the time of planning and running grows with the input. Linear growth gives a ratio of at most 10.
 
-use banquet_test_kit::measure::{Table, pair, time};
+use banquet_test_kit::measure::{Table, pair, processor, time};
 
 use crate::project;
 
@@ -23,4 +23,22 @@ pub fn chaos_schedule(table: &mut Table, runs: usize, faults: usize) {
     );
     let title = format!("`plan` of a chaos schedule of {faults} seconds");
     table.ratio(&title, &times, "a tenth of it", LINEAR_RATIO);
+}
+
+/// Compares the processor time of a test with `steps` top-level steps with that of a tenth of them.
+pub fn top_level_steps(table: &mut Table, runs: usize, steps: usize) {
+    let [large, small] = [steps, steps / 10].map(|count| {
+        let rounds = "  - {step: kill a, for: 1ms}\n  - verify a\n".repeat(count / 2);
+        project::with_config(&format!(
+            "driver: dummy\nprovisioner: dummy\nverifier: dummy\nplatforms: [{{name: p}}]\n\
+             suites: [{{name: a}}]\nmultisuites:\n- name: app\n  steps:\n  - converge a\n{rounds}"
+        ))
+    });
+    let times = pair(
+        runs,
+        || processor(&mut large.command("test")),
+        || processor(&mut small.command("test")),
+    );
+    let title = format!("processor time of {steps} top-level steps, `kill` and `verify` in turn");
+    table.ratio(&title, &times, "a tenth of them", 12.0);
 }

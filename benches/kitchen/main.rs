@@ -59,6 +59,7 @@ fn main() {
     }
     if wanted("growth") {
         growth::chaos_schedule(&mut table, runs, size(1_000_000));
+        growth::top_level_steps(&mut table, runs, size(4_000));
     }
     if wanted("record") {
         report::record(&mut table, runs * 5);

@@ -168,3 +168,61 @@ fn verifier_may_restart_the_service_but_not_leave_it_down() {
         .exits(10)
         .prints("member-down");
 }
+
+#[test]
+fn acceptance_covers_only_the_changes_in_its_own_step() {
+    let restart = "later 6 service stop; later 8 service start";
+    let nested = "steps: [{step: sleep 4s, accept_warnings: [member-down]}, sleep 4s]";
+    project(restart, &[nested])
+        .kitchen("test --gate")
+        .succeeds();
+    for crash in ["service stop", "crash 3", "rm /up"] {
+        project(&format!("{restart}; later 10 {crash}"), &[nested])
+            .kitchen("test --gate")
+            .exits(10)
+            .prints("member-down");
+    }
+    project("later 6 service stop; later 6 rm /up", &[nested])
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("b stopped listening on 80, and is still down");
+}
+
+#[test]
+fn fault_does_not_excuse_what_it_cannot_cause() {
+    let restart = "later 6 service stop; later 8 service start";
+    for (command, fault) in [
+        ("later 6 service stop", "{step: delay b, by: 10ms}"),
+        (restart, "{step: delay b, by: 10ms, for: 5s}"),
+        (restart, "{step: kill c, for: 5s}"),
+        ("later 6 rm /up", "kill c"),
+    ] {
+        project(command, &[fault, "sleep 5s"])
+            .kitchen("test")
+            .succeeds()
+            .prints("warning[member-down]");
+    }
+}
+
+#[test]
+fn fault_excuses_a_restart_only_while_it_lasts() {
+    let restart = "curl c; later 12 service stop; later 14 service start";
+    project(restart, &["{step: kill c, for: 10s}", "sleep 15s"])
+        .kitchen("test")
+        .prints_no("member-down");
+    project(restart, &["{step: kill c, for: 1s}", "sleep 15s"])
+        .kitchen("test")
+        .prints("warning[member-down]");
+}
+
+#[test]
+fn member_that_stays_down_is_named_although_it_had_a_fault() {
+    let steps = [
+        "{step: pause b, for: 1s}",
+        "{step: exec b, command: service stop}",
+    ];
+    project("'true'", &steps)
+        .kitchen("test")
+        .succeeds()
+        .prints("b stopped listening on 80");
+}

@@ -123,12 +123,7 @@ impl Mirror {
         limit: Duration,
     ) -> Result<Progress, ApiError> {
         let (deadline, mut changes) = (Instant::now() + limit, self.progress.clone());
-        let wanted = run
-            .verdict
-            .as_ref()
-            .and_then(|verdict| verdict["seconds"].as_f64())
-            .unwrap_or(0.0)
-            - ROUNDING;
+        let wanted = run.verdict.as_ref().map_or(0.0, |it| it.seconds) - ROUNDING;
         loop {
             let (progress, mirror) = (changes.borrow_and_update().clone(), self.clone());
             let is_current = blocking(move || {

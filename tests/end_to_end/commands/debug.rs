@@ -68,3 +68,18 @@ fn the_loader_shows_what_was_merged_before_old_forms_are_moved() {
     assert_eq!(tree["kitchen_version"], "4.1.0");
     assert!(tree["instances"]["1-12"].is_object());
 }
+
+#[test]
+fn debug_traces_calls_and_the_verdict_without_secrets() {
+    let project = project().file("kitchen.local.yml", "multisuites: [{name: m, steps: [{step: exec a, command: \"echo \\\"invalid option it's-hush-1234\\\"; false\", expect_failure: true}]}]");
+    let traces = project.kitchen("test -l debug").succeeds().err;
+    for text in [
+        "command on a-host took ",
+        "process ",
+        "invalid option",
+        "decided: passed",
+    ] {
+        assert!(traces.contains(text), "{text}: {traces}");
+    }
+    assert!(!traces.contains("hush-1234"), "{traces}");
+}

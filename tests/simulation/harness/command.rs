@@ -10,9 +10,11 @@ use std::time::Duration;
 use banquet_core::config::{self, LoadOptions, Problem, Problems};
 use banquet_core::event::Decision;
 use banquet_core::inspect::{Validation, obstacle_problems};
+use banquet_core::matrix::WeakPass;
 use banquet_core::plan::{self, Command, DestroyPolicy, Mutation, Plan, Task};
-use banquet_core::record::Keep;
+use banquet_core::record::{EVENTS, Keep};
 use banquet_core::run::{self, Approver, CheckCoverage, Control, EventKind, RunHandle};
+use banquet_core::verdict::stored;
 use banquet_core::{Environment, Session, SessionOptions};
 use banquet_sdk::{Output, async_trait};
 use banquet_sdk_tools::cleanup;
@@ -191,6 +193,7 @@ async fn execute(
             tokio::time::advance(STALL).await;
         });
     }
+    let mut warnings = Vec::new();
     let show_events = async {
         while let Some(mut event) = events.recv().await {
             // These two come from clocks that are not paused.
@@ -198,14 +201,50 @@ async fn execute(
             if let EventKind::TestFinished { case, .. } = &mut event.kind {
                 case.duration = None;
             }
+            if let EventKind::PassedWeakly { subject, warning } = &event.kind {
+                warnings.push((subject.clone(), warning.clone()));
+            }
             screen.show_event(&mut report, &event);
         }
     };
     let work = async { tokio::join!(biased; cleanup::complete(run), show_events) };
-    let has_ended = tokio::time::timeout(DEADLINE, work).await.is_ok();
-    assert!(has_ended, "the run did not end:\n{}", screen.take().all);
+    let Ok((summary, ())) = tokio::time::timeout(DEADLINE, work).await else {
+        panic!("the run did not end:\n{}", screen.take().all);
+    };
+    assert_same_judgement(session, &summary, &warnings, arguments.gate);
     let exit = report.cause().map_or(Exit::Success, Exit::from);
     (exit, started.elapsed())
+}
+
+/// Each simulated run also shows that its stored timeline gives the same verdict.
+fn assert_same_judgement(
+    session: &Session,
+    summary: &run::Summary,
+    warnings: &[(String, WeakPass)],
+    gate: bool,
+) {
+    let record = session
+        .records()
+        .directory()
+        .join(summary.run.as_str())
+        .join(EVENTS);
+    let results = match stored::judge_again(&record, gate) {
+        // The plan was refused.
+        Err(stored::Error::NotStored) => Default::default(),
+        results => results.unwrap(),
+    };
+    for subject in &summary.subjects {
+        let Some(result) = results.get(&subject.name) else {
+            assert_ne!(subject.outcome, run::Outcome::Passed);
+            continue;
+        };
+        let own = warnings.iter().filter(|(name, _)| *name == subject.name);
+        assert_eq!(
+            result.warnings,
+            own.map(|(_, warning)| warning.clone()).collect::<Vec<_>>()
+        );
+        assert_eq!(result.failure.is_some(), result.had_failed);
+    }
 }
 
 /// Prints the checks that no mutation makes fail. `took` is the time of the unchanged test.

@@ -2,28 +2,16 @@
 //! test, and what is there before anything runs.
 
 use std::path::{Component, Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use banquet_sdk::Tests;
 use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, shown};
 
 use super::context;
 use super::planner::Planner;
-use super::task::{FoundTests, Subject, Verified};
+use super::task::{FoundTests, Sought, Subject, Verified};
 use crate::matrix::{self, Instance};
 use crate::plan::tree::{Item, Step, Task, each};
-
-/// Where the tests of a verify are looked for, and whether there must be any.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sought {
-    /// Names of directories below `test_base_path`, the one that is preferred first.
-    pub names: Vec<String>,
-    /// Whether a verify that ran no test has failed, where neither the verifier's settings nor the
-    /// command line say so.
-    pub required: bool,
-    /// Whether the step says that no test is as good as one.
-    pub allow_empty: bool,
-}
 
 impl Sought {
     /// See [`Sought::of`]. `verify` is a step that runs tests.
@@ -114,8 +102,14 @@ fn verified(instance: &str, step: Option<&Step>) -> Verified {
 impl Task {
     /// Where an action on `instance` looks for tests.
     pub fn sought(&self, instance: &Instance, step: Option<&Step>) -> Sought {
-        let verify = step.filter(|step| step.form().runs_tests);
-        Sought::of_verify(self, instance, verify.map(|step| &*step.released))
+        if let Some(verify) = step.filter(|step| step.form().runs_tests) {
+            return Sought::of_verify(self, instance, Some(verify));
+        }
+        let mut known = self.sought.lock().unwrap_or_else(PoisonError::into_inner);
+        let sought = known.entry(instance.suite.clone());
+        sought
+            .or_insert_with(|| Sought::of_verify(self, instance, None))
+            .clone()
     }
 
     pub(super) fn shadowed_tests(

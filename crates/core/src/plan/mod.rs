@@ -39,14 +39,13 @@ pub use commands::strays::{Strays, as_made, made_otherwise};
 pub use context::{context, context_of};
 pub(crate) use context::{name_peers_file, plugin_context};
 pub use facts::Facts;
-pub use lookup::Sought;
 pub use obstacle::Obstacle;
 pub(crate) use obstacle::{module_without_machine, no_machine};
 pub(crate) use ports::{
     MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };
 pub(crate) use task::Gap;
-pub use task::{FoundTests, Item, Plan, Subject, Task};
+pub use task::{FoundTests, Item, Plan, Sought, Subject, Task};
 pub(crate) use title::TitleUse;
 
 pub use planner::Planner;

@@ -258,3 +258,15 @@ pub struct FoundTests {
 /// What is verified: an instance, by a step or by itself. Steps may be written alike: each is known by
 /// its address, which stays as long as its cluster does.
 pub(super) type Verified = (String, Option<usize>);
+
+/// Where the tests of a verify are looked for, and whether there must be any.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sought {
+    /// Names of directories below `test_base_path`, the one that is preferred first.
+    pub names: Vec<String>,
+    /// Whether a verify that ran no test has failed, where neither the verifier's settings nor the
+    /// command line say so.
+    pub required: bool,
+    /// Whether the step says that no test is as good as one.
+    pub allow_empty: bool,
+}

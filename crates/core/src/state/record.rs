@@ -9,6 +9,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::file::yaml;
 use super::{Error, Format, append, read_if_there, remove_if_there, write_atomically};
 
+/// Each fault rewrites the record twice, so it holds at most this many steps itself.
+const MAX_REWRITTEN_STEPS: usize = 100;
+/// Begins the line that stands for the first steps of the archive. Their number follows.
+const ARCHIVE_MARK: &str = "\n# steps in archived.steps: ";
+
 /// What is remembered of a cluster between commands.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -193,6 +198,13 @@ impl ClusterRecord {
         kitchen.join("clusters").join(cluster).join("resume.inputs")
     }
 
+    fn archive_path(kitchen: &Path, cluster: &str) -> PathBuf {
+        kitchen
+            .join("clusters")
+            .join(cluster)
+            .join("archived.steps")
+    }
+
     /// Fails if a file of `cluster` has a newer format.
     pub fn check_format(kitchen: &Path, cluster: &str) -> Result<(), Error> {
         Format::CLUSTER.check_file(&Self::path(kitchen, cluster))?;
@@ -211,6 +223,7 @@ impl ClusterRecord {
             Some(text) => {
                 let checked = Format::CLUSTER.check_text(&text);
                 checked.map_err(|newer| newer.in_file(&path))?;
+                let text = with_archived_steps(text, &Self::archive_path(kitchen, cluster))?;
                 banquet_yaml::generated::from_str(&text)
                     .map_err(|error| Error::broken(&path, error))
             }
@@ -220,14 +233,49 @@ impl ClusterRecord {
 
     /// Puts it in its place.
     pub fn write(&self, kitchen: &Path, cluster: &str) -> Result<(), Error> {
+        self.write_after(0, kitchen, cluster)
+    }
+
+    /// Like [`Self::write`], at a cost that does not grow with the steps: the older ones move to a file that
+    /// only grows. `archived` is their number in the record on disk, and the result is the new number.
+    pub(crate) fn write_briefly(
+        &self,
+        mut archived: usize,
+        kitchen: &Path,
+        cluster: &str,
+    ) -> Result<usize, Error> {
+        if self.steps.len() - archived > MAX_REWRITTEN_STEPS {
+            let path = Self::archive_path(kitchen, cluster);
+            let lines = self.step_lines(archived, &path)?;
+            let store = if archived == 0 {
+                write_atomically
+            } else {
+                append
+            };
+            store(&path, lines.as_bytes())?;
+            archived = self.steps.len();
+        }
+        self.write_after(archived, kitchen, cluster)?;
+        Ok(archived)
+    }
+
+    fn write_after(&self, archived: usize, kitchen: &Path, cluster: &str) -> Result<(), Error> {
         let path = Self::path(kitchen, cluster);
         let mut text = yaml(self, &path)?;
         let Format { key, version } = Format::CLUSTER;
-        text.push_str(&format!("{key}: {version}\nsteps:\n"));
-        for step in &self.steps {
-            text.push_str(&step.line(&path)?);
+        text += &format!("{key}: {version}\nsteps:");
+        if archived > 0 {
+            text += &format!("{ARCHIVE_MARK}{archived}");
         }
+        text.extend(["\n", &self.step_lines(archived, &path)?]);
         write_atomically(&path, text.as_bytes())
+    }
+
+    fn step_lines(&self, skipped: usize, path: &Path) -> Result<String, Error> {
+        self.steps[skipped..]
+            .iter()
+            .map(|step| step.line(path))
+            .collect()
     }
 
     /// Notes that a step has ended which has not ended before, in a record that is in its place: a
@@ -265,6 +313,20 @@ impl ClusterRecord {
     pub fn last(&self) -> Option<&Ended> {
         self.steps.last()
     }
+}
+
+/// Steps that the archive has lost count as not run.
+fn with_archived_steps(text: String, archive: &Path) -> Result<String, Error> {
+    let Some((head, rest)) = text.split_once(ARCHIVE_MARK) else {
+        return Ok(text);
+    };
+    let (count, recent) = rest.split_once('\n').unwrap_or_default();
+    let archive = read_if_there(archive)?.unwrap_or_default();
+    let lines = archive
+        .split_inclusive('\n')
+        .filter(|line| line.ends_with('\n'));
+    let archived: String = lines.take(count.trim().parse().unwrap_or(0)).collect();
+    Ok(format!("{head}\n{archived}{recent}"))
 }
 
 #[cfg(test)]

@@ -38,3 +38,6 @@ pub fn count_of(number: usize, noun: &str) -> String {
 pub const OTHER_REASON: &str = crate::event::wording::OTHER_REASON;
 
 pub const AS_EXPECTED: &str = "failed as expected";
+
+/// The target of the traces that say why the verdict decides as it does.
+pub(super) const TRACE: &str = "banquet::verdict";

@@ -11,10 +11,9 @@ use banquet_sdk_tools::lookup::shown;
 use super::negations::ignored_negations;
 use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Kind};
-use crate::plan::lookup::Sought;
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::task::Gap;
+use crate::plan::task::{Gap, Sought};
 use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task};
 
 impl Planner<'_> {

@@ -109,7 +109,7 @@ impl StepNode {
     /// The word with which the file has it. For a fault of the user, that is its name.
     pub fn word(&self) -> &str {
         match self {
-            Self::Step(step) if step.form().sets_faults && step.form().is_line() => {
+            Self::Step(step) if step.form().sets_faults && !step.form().is_key() => {
                 step.text.split(' ').next().unwrap_or_default()
             }
             _ => self.form().word,

@@ -1,7 +1,8 @@
 //! The work on one cluster or instance, with typed steps.
 
+use std::collections::HashMap;
 use std::ops::{Deref, DerefMut};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use super::cluster::{Cluster, ServiceSteps};
 use super::node::{Action, StepNode};
@@ -14,6 +15,8 @@ pub(crate) struct Task {
     pub items: Vec<Item>,
     pub services: Arc<ServiceSteps>,
     pub table: &'static StepTable,
+    /// By suite, for the actions that are not a `verify` step. Finding it visits all those steps.
+    pub(in crate::plan) sought: Mutex<HashMap<String, released::Sought>>,
     /// It gets its `items` only when the planner has finished.
     pub released: released::Task,
 }
@@ -66,6 +69,7 @@ impl Task {
             items: Vec::new(),
             services,
             table,
+            sought: Mutex::default(),
             released: released::Task::new(table, subject, released_cluster),
         }
     }

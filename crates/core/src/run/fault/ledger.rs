@@ -28,6 +28,8 @@ pub(crate) struct Ledger {
     run: String,
     clock: Clock,
     record: Mutex<ClusterRecord>,
+    /// The number of its steps in the archive. `None` if the next write must be of the whole record.
+    archived: Mutex<Option<usize>>,
     /// The faults of `record`.
     entries: Mutex<Vec<LedgerEntry>>,
     read_fault: ReadFault,
@@ -90,6 +92,7 @@ impl Ledger {
             entries: Mutex::new(record.broken.iter().cloned().map(read_fault).collect()),
             read_fault,
             recorder: None,
+            archived: Mutex::default(),
             record: Mutex::new(record),
             begun: Mutex::default(),
             undoing: Mutex::default(),
@@ -115,7 +118,20 @@ impl Ledger {
             ));
         }
         record.run.clone_from(&self.run);
-        record.write(kitchen, cluster)
+        let mut archived = locked(&self.archived);
+        let brief = archived.and_then(|count| record.write_briefly(count, kitchen, cluster).ok());
+        *archived = brief;
+        if brief.is_none() {
+            record.write(kitchen, cluster)?;
+            *archived = Some(0);
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::change`], if steps are removed or replaced.
+    fn change_steps(&self, change: impl FnOnce(&mut ClusterRecord)) -> Result<(), Error> {
+        *locked(&self.archived) = None;
+        self.change(change)
     }
 
     /// Tells the timeline for how long each fault is in the ledger.
@@ -347,7 +363,7 @@ impl Ledger {
     /// A new `test` begins with step `first`, or without any: how it and later steps once ended does
     /// not count any more.
     pub fn begin_with(&self, first: Option<usize>) -> Result<(), Error> {
-        self.change(|record| {
+        self.change_steps(|record| {
             let before = |it: &Ended| first.is_none_or(|first| it.number < first);
             record.steps.retain(before);
         })
@@ -360,7 +376,7 @@ impl Ledger {
 
     /// The cluster is back at a snapshot after `steps`, and nothing is broken.
     pub fn go_back(&self, steps: Vec<Ended>) -> Result<(), Error> {
-        self.change(|record| {
+        self.change_steps(|record| {
             *record = ClusterRecord {
                 steps,
                 ..ClusterRecord::default()
@@ -378,7 +394,7 @@ impl Ledger {
                 return Ok(());
             }
         }
-        self.change(|record| {
+        self.change_steps(|record| {
             record.steps.retain(|it| it.number != ended.number);
             record.steps.push(ended);
         })
@@ -393,6 +409,7 @@ impl Ledger {
         let mut broken = std::mem::take(&mut *record).broken;
         broken.retain(Broken::outlives_members);
         self.update_entries(&broken);
+        *locked(&self.archived) = None;
         if broken.is_empty() {
             return ClusterRecord::remove(kitchen, cluster);
         }
@@ -535,5 +552,32 @@ mod tests {
         };
         assert!(open(false).is_err());
         assert!(open(true).unwrap().broken().is_empty());
+    }
+
+    #[test]
+    fn faults_between_many_steps_rewrite_only_a_short_record() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let ledger = open(kitchen.path());
+        for number in 1..=330 {
+            let ended = Ended {
+                number,
+                title: "verify".into(),
+                passed: true,
+                inputs: String::new(),
+                error: None,
+            };
+            ledger.step_ended(ended).unwrap();
+            if number % 20 == 0 {
+                ledger.set_all_heard(true).unwrap();
+            }
+        }
+        let text = std::fs::read_to_string(kitchen.path().join("clusters/shop.yml")).unwrap();
+        assert!(text.lines().count() < 120, "{text}");
+        assert_eq!(ledger.steps().len(), 330);
+        assert_eq!(on_disk(kitchen.path()).steps, ledger.steps());
+        let resumed = open(kitchen.path());
+        resumed.begin_with(Some(151)).unwrap();
+        resumed.set_all_heard(false).unwrap();
+        assert_eq!(on_disk(kitchen.path()).steps, ledger.steps()[..150]);
     }
 }

@@ -38,6 +38,8 @@ pub(crate) struct Member {
     pub connection: SharedConnection,
     /// Known from its first failure on.
     pub has_idle_systemd: tokio::sync::OnceCell<bool>,
+    /// The files that its waits read.
+    pub awaited_logs: std::sync::OnceLock<std::collections::BTreeSet<String>>,
     /// Notified if a module may have replaced its machine.
     pub replaced: tokio::sync::Notify,
     /// Set while it waits to be created or destroyed together with others.
@@ -90,6 +92,7 @@ impl Member {
             restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
             has_idle_systemd: tokio::sync::OnceCell::new(),
+            awaited_logs: Default::default(),
             replaced: tokio::sync::Notify::new(),
             ticket: Mutex::default(),
         }

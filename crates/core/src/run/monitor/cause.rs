@@ -240,17 +240,15 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
             .take(SHOWN_MEMBERS),
     );
     for member in &members {
-        let own = findings
+        let mut own = findings
             .iter()
             .filter(|finding| finding.instance == member.instance.name);
-        hints.extend(
-            match own.filter_map(|finding| finding.unit.as_ref()).min() {
-                Some(unit) => {
-                    describe_logs(job, member, read_journal(job, member, unit), failure).await
-                }
-                None => describe_logs(job, member, read_output(job, member), failure).await,
-            },
-        );
+        hints.extend(match own.find_map(|finding| finding.unit.as_ref()) {
+            Some(unit) => {
+                describe_logs(job, member, read_journal(job, member, unit), failure).await
+            }
+            None => describe_logs(job, member, read_output(job, member), failure).await,
+        });
         hints.extend(describe_logs(job, member, read_files(job, member), failure).await);
     }
     if let Some(member) = members.first().filter(|it| can_run_commands(job, it)) {

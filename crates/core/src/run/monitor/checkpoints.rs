@@ -25,7 +25,7 @@ use crate::run::members::member::Member;
 use crate::run::services::health::is_service;
 use crate::state::{Impact, Site};
 use crate::timeline::Observed;
-use crate::timeline::members::Means;
+use crate::timeline::members::{Harm, Means};
 use crate::timeline::traffic::{FaultClass, FaultProperties};
 
 /// With the value `off`, nothing is measured.
@@ -297,7 +297,10 @@ pub(crate) fn step_passed(job: &Job<'_>, step: &Step) {
 
 /// A fault must not hide an earlier crash, and the traffic so far shows who uses whom.
 pub(crate) async fn before_fault(job: &Job<'_>, fault: &dyn Fault, groups: &[Vec<&Member>]) {
-    if !fault.impact().is_links() {
+    // The fault may remove the journal, or set the clock of its records.
+    if !fault.impact().is_links()
+        && matches!(fault.harm(), Harm::SwitchesOff | Harm::Any | Harm::Slows)
+    {
         read_units(job, groups.concat()).await;
     }
     job.monitor.read(Depth::Period, READ_LIMIT).await;

@@ -1,7 +1,7 @@
 //! Asks systemd which of its services have failed or restarted. The journal has each end with its time, so
 //! nothing polls. Without a journal, the state of a unit shows its last end.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use banquet_sdk::Exec;
 use jiff::civil::DateTime;
@@ -80,7 +80,7 @@ pub(super) fn parse(output: &str) -> Option<UnitReport> {
     }
     for (_, end) in &mut report.ends {
         // systemd forgets a transient unit that has ended for good.
-        end.is_job = units
+        end.is_job |= units
             .get(end.unit.as_str())
             .map_or(!end.was_restarted, |properties| is_job(end, properties));
     }
@@ -140,15 +140,19 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
     let mut ends: Vec<(u64, UnitEnd)> = Vec::new();
     // What is known of the next end of each unit.
     let mut pending: HashMap<String, UnitEnd> = HashMap::new();
+    let mut timed = HashSet::new();
     for record in output.lines().filter_map(|line| line.parse::<Value>().ok()) {
         let field = |name: &str| record[name].as_str().unwrap_or_default();
         let unit = field("UNIT");
-        let (Ok(at), true) = (
-            field("__REALTIME_TIMESTAMP").parse(),
-            unit.ends_with(".service"),
-        ) else {
+        // A timer that has elapsed for good is no longer a property of its service.
+        timed.extend(
+            unit.strip_suffix(".timer")
+                .map(|name| format!("{name}.service")),
+        );
+        if !unit.ends_with(".service") {
             continue;
-        };
+        }
+        let at = field("__REALTIME_TIMESTAMP").parse().unwrap_or_default();
         let next = pending.entry(unit.into()).or_default();
         match field("MESSAGE_ID") {
             STARTED => next.was_stopping = false,
@@ -181,6 +185,7 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
                         unit: unit.into(),
                         since: at,
                         ending,
+                        is_job: timed.contains(unit),
                         ..std::mem::take(next)
                     },
                 ));
@@ -190,4 +195,39 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
     }
     ends.retain(|(_, end)| end.ending != UnitEnding::Clean || end.was_restarted);
     ends
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn state_shows_the_last_end_without_a_journal() {
+        let ended = "ActiveExitTimestamp=Thu 1970-01-01 00:00:09 UTC";
+        let output = format!(
+            "\nFinishTimestamp=Thu 1970-01-01 00:00:02 UTC\n\n\
+             Id=a.service\nSubState=running\nNRestarts=2\n{ended}\n\n\
+             Id=b.service\nSubState=failed\nExecMainCode=1\nExecMainStatus=3\n{ended}\n\n\
+             Id=c.service\nSubState=running\nNRestarts=0\n{ended}\nNow=12.%N\n"
+        );
+        let report = parse(&output).unwrap();
+        let ends: Vec<_> = report
+            .ends
+            .iter()
+            .map(|(at, end)| format!("{at} {} {end}", end.unit))
+            .collect();
+        assert_eq!(
+            ends,
+            [
+                "10000000 a.service ended and restarted",
+                "10000000 b.service failed with exit code 3"
+            ]
+        );
+        assert_eq!(report.down, ["b.service"]);
+        assert_eq!(
+            (report.booted_at, report.now),
+            (Some(2 * SECOND), 12 * SECOND)
+        );
+        assert!(parse("").is_none());
+    }
 }

@@ -53,6 +53,13 @@ async fn describe_logs(job: &Job<'_>, member: &Member, scope: &Scope) -> Marks {
 }
 
 pub(crate) fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
+    member
+        .awaited_logs
+        .get_or_init(|| find_awaited_logs(job, member))
+        .clone()
+}
+
+fn find_awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
     let mut files = BTreeSet::new();
     let mut add_file = |step: &Step| {
         if step.is_on(&member.instance.suite)

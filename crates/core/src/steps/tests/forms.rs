@@ -279,3 +279,13 @@ fn every_fault_is_read_back_from_its_keys() {
         }
     }
 }
+
+#[test]
+fn debug_form_of_an_error_has_no_password() {
+    let steps = "{step: exec a, command: id, retries: correct-horse,\n  environment: {\n  PASSWORD: correct-horse\n  }}";
+    let error = super::TestCluster::open(steps, "jam").err().unwrap();
+    assert!(
+        error.contains("retries") && !error.contains("horse"),
+        "{error}"
+    );
+}

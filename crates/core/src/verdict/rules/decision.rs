@@ -12,7 +12,7 @@ use crate::matrix::WeakPass;
 use crate::outcome::{Failure, FailureKind};
 use crate::plan::and_more;
 use crate::timeline::Observed;
-use crate::verdict::text::count_of;
+use crate::verdict::text::{TRACE, count_of};
 
 pub(crate) struct Decision {
     /// Without those of the plan, and those that the file accepts.
@@ -50,7 +50,7 @@ pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
     let result = failure
         .as_ref()
         .map_or("passed", |failure| &failure.message);
-    tracing::debug!(
+    tracing::debug!(target: TRACE,
         gate,
         checks = evidence.observations.len(),
         warnings = count,

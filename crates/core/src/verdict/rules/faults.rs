@@ -9,6 +9,7 @@ use crate::matrix::{WarningCode, WeakPass};
 use crate::timeline::checks::Timing;
 use crate::timeline::outline::Outline;
 use crate::timeline::traffic::FaultClass;
+use crate::verdict::text::TRACE;
 
 /// A converge that takes fewer microseconds may fall between two requests.
 const SHORT_CONVERGE: u64 = 250_000;
@@ -45,8 +46,7 @@ pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
     let mut reported = Vec::new();
     for (check, observations) in &checks.by_step {
         let is_continuous = matches!(observations[0].timing, Timing::Continuous(_));
-        let paired = faults
-            .iter()
+        let paired = in_same_block(&faults, check)
             .filter(|(fault, _)| is_continuous || !is_requested(plan, fault))
             .filter(|(fault, _)| plan.run_side_by_side(check, fault));
         let contacts = Vec::from_iter(
@@ -70,6 +70,8 @@ struct Checks<'a> {
     evidence: &'a Evidence,
     measurements: Measurements<'a>,
     by_step: BTreeMap<&'a [usize], Vec<&'a Observation>>,
+    /// All observations, in the order of their ends.
+    by_end: Vec<&'a Observation>,
 }
 
 impl<'a> Checks<'a> {
@@ -85,11 +87,21 @@ impl<'a> Checks<'a> {
                 .or_default()
                 .push(observation);
         }
+        let mut by_end: Vec<_> = evidence.observations.iter().collect();
+        by_end.sort_by_key(|check| check.ended);
         Self {
+            by_end,
             evidence,
             measurements: Measurements::new(evidence),
             by_step,
         }
+    }
+
+    /// The observations that had not ended before the first of `spans`.
+    fn not_before(&self, spans: &[&FaultSpan]) -> impl Iterator<Item = &'a Observation> {
+        let first = spans.iter().map(|span| span.from).min().unwrap_or(0);
+        let start = self.by_end.partition_point(|check| check.ended < first);
+        self.by_end[start..].iter().copied()
     }
 
     fn best_contact(
@@ -98,10 +110,8 @@ impl<'a> Checks<'a> {
         is_selected: impl Fn(&[usize]) -> bool,
     ) -> Contact {
         let observations = self
-            .by_step
-            .iter()
-            .filter(|(step, _)| is_selected(step))
-            .flat_map(|(_, all)| all);
+            .not_before(spans)
+            .filter(|check| check.timing != Timing::Recovery && is_selected(&check.step));
         Contact::best(observations.flat_map(|it| {
             spans
                 .iter()
@@ -120,7 +130,7 @@ impl<'a> Checks<'a> {
         }
         let contacts = Vec::from_iter(by_word.values().map(|it| (it, self.contact_of_fault(it))));
         for (spans, contact) in &contacts {
-            tracing::debug!(step = ?spans[0].step, ?contact, "the best contact of a check with `{}`", spans[0].text);
+            tracing::debug!(target: TRACE, step = ?spans[0].step, ?contact, "the best contact of a check with `{}`", spans[0].text);
         }
         let best = Contact::best(contacts.iter().map(|(_, contact)| *contact));
         if !best.is_evidence() && best != Contact::NotMet {
@@ -154,7 +164,7 @@ impl<'a> Checks<'a> {
         let fault = &spans[0].step;
         let is_paired =
             |check: &[usize]| !is_requested(plan, fault) && plan.run_side_by_side(check, fault);
-        if self.by_step.keys().any(|it| is_paired(it)) {
+        if in_same_block(&self.by_step, fault).any(|(check, _)| is_paired(check)) {
             return match self.best_contact(spans, is_paired) {
                 // The check beside it may show that a bystander is unaffected, while another one meets it.
                 Contact::NotMet => Some(self.best_contact(spans, |_| true))
@@ -163,16 +173,12 @@ impl<'a> Checks<'a> {
                 contact => contact,
             };
         }
-        let later = self.evidence.observations.iter().flat_map(|it| {
+        let later = self.not_before(spans).flat_map(|it| {
             spans
                 .iter()
                 .map(move |span| contact_after(plan, &self.measurements, it, span))
         });
-        Contact::best(
-            [self.best_contact(spans, |_| true)]
-                .into_iter()
-                .chain(later),
-        )
+        Contact::best(later.chain(std::iter::once_with(|| self.best_contact(spans, |_| true))))
     }
 
     /// Whether a check that ran under the fault accepts `code`.
@@ -187,6 +193,17 @@ impl<'a> Checks<'a> {
                 || self.is_accepted_by_check(spans, code)
         })
     }
+}
+
+/// The entries for the top-level step that has `path`. No others can run beside it.
+fn in_same_block<'m, 'a, T>(
+    steps: &'m BTreeMap<&'a [usize], T>,
+    path: &'a [usize],
+) -> impl Iterator<Item = (&'m &'a [usize], &'m T)> {
+    let block = path.get(..1).unwrap_or_default();
+    steps
+        .range::<&[usize], _>(block..)
+        .take_while(move |(step, _)| step.starts_with(block))
 }
 
 /// Whether a test has set the fault with `kitchen step`. It is meant for that test, and not for the

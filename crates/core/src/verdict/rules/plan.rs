@@ -7,6 +7,7 @@ use indexmap::IndexSet;
 use crate::matrix::{Matrix, Omission, WarningCode, WeakPass};
 use crate::plan::tree::{Cluster, Item, StepNode, Task};
 use crate::plan::{Command, Gap};
+use crate::verdict::text::TRACE;
 
 /// The weak passes of `task` that need no observation, without those that the file accepts.
 pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPass> {
@@ -43,7 +44,7 @@ pub(super) fn without_accepted(
     let is_accepted = |warning: &WeakPass| {
         let is_accepted =
             WarningCode::from_name(&warning.code).is_some_and(|code| accepts(code, &warning.step));
-        tracing::debug!(code = warning.code, step = ?warning.step, is_accepted, "{}", warning.message);
+        tracing::debug!(target: TRACE, code = warning.code, step = ?warning.step, is_accepted, "{}", warning.message);
         is_accepted
     };
     let mut seen = HashSet::new();

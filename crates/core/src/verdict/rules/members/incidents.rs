@@ -9,6 +9,9 @@ use crate::timeline::Period;
 use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT, Harm, Means};
 use crate::verdict::rules::evidence::Evidence;
 
+/// A program closes its ports within this many microseconds after the start of a fault that kills it.
+const SIGNAL_TIME: u64 = 3_000_000;
+
 impl Incident {
     /// Such as `db stopped listening on 5432`.
     pub fn describe(&self, evidence: &Evidence) -> String {
@@ -57,6 +60,8 @@ impl Incident {
             return Ruling::Harmless("a step or fault has caused it, and it is over");
         }
         let harm = match self.cause {
+            // Another program than the killed one has ended, perhaps because it lacked that one.
+            Some(Means::Fault(Harm::Kills)) if !self.follows_signal(evidence) => Harm::Starves,
             Some(Means::Fault(harm)) => harm,
             _ if state.change == Change::Removed => {
                 return Ruling::Harmless("a step has removed it");
@@ -77,7 +82,7 @@ impl Incident {
         let is_serving = track.ready_at > self.at || track.service_ports().next().is_some();
         let member = evidence.plan.members.get(&state.member);
         match harm {
-            Harm::Starves if is_in_force => DOWN_UNDER_FAULT,
+            Harm::Starves | Harm::Any if is_in_force => DOWN_UNDER_FAULT,
             _ if is_in_force => Ruling::Harmless("its fault is still in force"),
             _ if state.is_presumed_job => Ruling::Quit,
             _ if state.may_exit => Ruling::Named("and is still down, which its settings allow"),
@@ -88,6 +93,14 @@ impl Incident {
             }
             _ => NOT_STARTED,
         }
+    }
+
+    fn follows_signal(&self, evidence: &Evidence) -> bool {
+        let recently = Period::new(self.state.since.saturating_sub(SIGNAL_TIME), self.at);
+        let tracks = evidence.members.with_network_owner(&self.state.member);
+        let mut acting = tracks.flat_map(|track| track.interventions.during(recently));
+        acting
+            .any(|fault| fault.means == Means::Fault(Harm::Kills) && fault.began >= recently.began)
     }
 
     fn rule_on_port(&self, evidence: &Evidence, was_idle: bool) -> Ruling {
@@ -134,17 +147,22 @@ impl Incident {
         if self.cause.is_some_and(|means| means >= Means::Driver) {
             return self.rule_on_planned(evidence);
         }
-        let needed = tracks.needed_by(member);
-        let has_lost_server = tracks.incidents.iter().any(|other| {
-            other.at <= self.at
-                && !other.state.is_finished()
-                && other.state.member != member
-                && needed.contains(other.state.member.as_str())
-        });
+        // Its last packets are lost with its counters, so the graph cannot show that it did not need a member.
+        let mut earlier = tracks
+            .incidents
+            .iter()
+            .take_while(|other| other.at <= self.at);
+        let follows_outage = earlier
+            .any(|other| other.state.member != member && !other.state.is_finished())
+            || evidence
+                .plan
+                .members
+                .keys()
+                .any(|other| tracks.member(other).has_outage(Period::new(0, self.at)));
         let mut ports = tracks.graph.listeners.get(member).into_iter().flatten();
         let is_server = ports.any(|port| *port < FIRST_EPHEMERAL_PORT)
             && tracks.member(member).network_owner.is_none();
-        if has_lost_server || tracks.has_outage(member, Period::new(0, self.at)) {
+        if follows_outage {
             Ruling::Quit
         } else if self.cause.is_some() {
             self.rule_on_planned(evidence)

@@ -1,6 +1,8 @@
 //! Turns the rulings on members and units into warnings, notes and failures.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
+
+use indexmap::IndexMap;
 
 use super::ruling::{Finding, Ruling};
 use super::units::judge_units;
@@ -9,7 +11,7 @@ use crate::matrix::{WarningCode, WeakPass};
 use crate::outcome::Failure;
 use crate::timeline::Observed;
 use crate::verdict::rules::evidence::Evidence;
-use crate::verdict::text::count_of;
+use crate::verdict::text::{TRACE, count_of};
 
 const INTERFERENCE_HINT: &str =
     "Something outside of the test has done this, such as a cleanup job. Run the test again.";
@@ -33,10 +35,10 @@ pub(in crate::verdict) fn review_members(evidence: &Evidence) -> MemberReview {
     findings.sort_by_key(|finding| finding.ruling != Ruling::Interference);
     let mut review = MemberReview::default();
     let mut warned: Vec<&Finding<'_>> = Vec::new();
-    let mut named = HashSet::new();
+    let mut notes = IndexMap::new();
     for finding in &findings {
         let is_accepted = finding.ruling.is_warning() && is_accepted(evidence, finding, &findings);
-        tracing::debug!(step = ?finding.step, ruling = ?finding.ruling, is_accepted, "{}", finding.text);
+        tracing::debug!(target: TRACE, step = ?finding.step, ruling = ?finding.ruling, is_accepted, "{}", finding.text);
         let remark = match finding.ruling {
             Ruling::Named(remark) => Some(remark),
             _ if is_accepted && finding.ended.is_none() => {
@@ -44,10 +46,9 @@ pub(in crate::verdict) fn review_members(evidence: &Evidence) -> MemberReview {
             }
             _ => None,
         };
-        if let Some(remark) = remark
-            && named.insert((finding.member, finding.unit, remark))
-        {
-            review.notes.push(format!("{}, {remark}", finding.text));
+        if let Some(remark) = remark {
+            let note = notes.entry((finding.member, finding.unit, remark));
+            note.or_insert_with(|| format!("{}, {remark}", finding.text));
         }
         if finding.ruling.is_warning()
             && !is_accepted
@@ -57,6 +58,12 @@ pub(in crate::verdict) fn review_members(evidence: &Evidence) -> MemberReview {
             warned.push(finding);
         }
     }
+    notes.retain(|(member, unit, _), _| {
+        !warned
+            .iter()
+            .any(|finding| unit.is_some() && (finding.member, finding.unit) == (member, *unit))
+    });
+    review.notes.extend(notes.into_values());
     review.notes.extend(describe_allowed_exits(&findings));
     let interference = warned
         .iter()
@@ -206,6 +213,6 @@ pub(crate) fn attribute_failure(
         }
         _ => return failure,
     };
-    tracing::debug!(cause = ?replacement.cause, "the failure is attributed to this: {}", replacement.message);
+    tracing::debug!(target: TRACE, cause = ?replacement.cause, "the failure is attributed to this: {}", replacement.message);
     replacement.hint(format!("The failure was: {}", failure.message))
 }

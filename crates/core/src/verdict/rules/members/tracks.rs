@@ -55,10 +55,9 @@ pub(crate) struct Track {
     /// The members that were off while it asked a name server. Their names may not have resolved.
     looked_up: BTreeSet<String>,
     pub(super) is_off: bool,
-    /// The open ports, each with whether it looks like that of a lasting service.
-    ports: BTreeMap<u16, bool>,
-    /// The ports that a `wait` has asked.
-    awaited_ports: BTreeSet<u16>,
+    open_ports: BTreeSet<u16>,
+    /// The ports that have ever looked like those of a lasting service, or that a `wait` has asked.
+    lasting_ports: BTreeSet<u16>,
     /// The indices of its incidents that have not ended.
     open: Vec<usize>,
 }
@@ -80,15 +79,14 @@ impl Track {
         self.is_changed_by_check && self.is_changed_since(moment)
     }
 
-    fn is_service_port(&self, port: u16) -> bool {
-        self.ports.get(&port) == Some(&true) || self.awaited_ports.contains(&port)
+    pub(super) fn has_outage(&self, period: Period) -> bool {
+        self.interventions
+            .during(period)
+            .any(|intervention| intervention.means.is_outage())
     }
 
     pub(super) fn service_ports(&self) -> impl Iterator<Item = u16> {
-        self.ports
-            .keys()
-            .copied()
-            .filter(|port| self.is_service_port(*port))
+        self.open_ports.intersection(&self.lasting_ports).copied()
     }
 
     /// Returns the changes for the worse. A member that a fault switches off owes its ports afterwards.
@@ -100,10 +98,10 @@ impl Track {
                 port, connections, ..
             } => {
                 // Other listeners may be meant to end, such as that of `nc -l` in a test.
-                if self.is_service_port(port) || connections > 1 {
+                if self.lasting_ports.contains(&port) || connections > 1 {
                     losses.push(state.change);
                 }
-                self.ports.remove(&port);
+                self.open_ports.remove(&port);
             }
             change => losses.push(change),
         }
@@ -117,13 +115,13 @@ impl Track {
                 };
                 losses.extend(self.service_ports().map(close));
             }
-            self.ports.clear();
+            self.open_ports.clear();
         }
         for port in state.ports.iter().flatten() {
             let is_public = *port < FIRST_EPHEMERAL_PORT && !state.loopback_ports.contains(port);
-            self.ports
-                .entry(*port)
-                .or_insert(is_public && !self.is_changed_by_check);
+            if self.open_ports.insert(*port) && is_public && !self.is_changed_by_check {
+                self.lasting_ports.insert(*port);
+            }
         }
         losses
     }
@@ -185,7 +183,7 @@ impl Tracks {
             }
             Observed::ReadyHeld { member } => self.member_mut(member).ready_at = entry.at,
             Observed::PortAnswered { member, port } => {
-                self.member_mut(member).awaited_ports.insert(*port);
+                self.member_mut(member).lasting_ports.insert(*port);
             }
             Observed::Connected { from, to } => {
                 self.graph.connect(from, to);
@@ -317,7 +315,7 @@ impl Tracks {
     }
 
     /// The member, and those that it may need. If its traffic is unknown, these are all.
-    pub(super) fn needed_by<'a>(&'a self, name: &'a str) -> BTreeSet<&'a str> {
+    fn needed_by<'a>(&'a self, name: &'a str) -> BTreeSet<&'a str> {
         let mut needed = self.graph.reachable_from(name);
         for client in needed.clone() {
             needed.extend(self.member(client).looked_up.iter().map(String::as_str));
@@ -338,10 +336,9 @@ impl Tracks {
 
     /// Whether a fault within `period` has taken away the member, or something that it needs.
     pub(super) fn has_outage(&self, name: &str, period: Period) -> bool {
-        self.needed_by(name).into_iter().any(|needed| {
-            let mut interventions = self.member(needed).interventions.during(period);
-            interventions.any(|intervention| intervention.means.is_outage())
-        })
+        self.needed_by(name)
+            .into_iter()
+            .any(|needed| self.member(needed).has_outage(period))
     }
 
     /// Whether a fault in force, a step or the lack of another member can keep a member from being ready.
