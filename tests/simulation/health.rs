@@ -226,3 +226,22 @@ fn member_that_stays_down_is_named_although_it_had_a_fault() {
         .succeeds()
         .prints("b stopped listening on 80");
 }
+
+#[test]
+fn check_under_a_fault_does_not_excuse_a_service_that_stays_down() {
+    let steps = ["{during: partition b | c, steps: [{step: exec b, command: sleep 3}]}"];
+    project("later 6 service stop", &steps)
+        .kitchen("test")
+        .prints("b stopped listening on 80 under a fault, and is still down");
+}
+
+#[test]
+fn service_gets_time_to_come_back_after_a_partition() {
+    project(
+        "later 6 service stop; later 20 service start",
+        &["{step: partition b | c, for: 3s}"],
+    )
+    .kitchen("test")
+    .prints("is not back yet")
+    .prints_no("member-down");
+}

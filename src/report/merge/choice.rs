@@ -7,7 +7,7 @@ use banquet_core::record::Provenance;
 use banquet_core::verdict::Ended;
 use jiff::SignedDuration;
 
-use super::repetition::find_standing_failure;
+use super::repetition::list_standing_failures;
 use super::search::Candidate;
 
 /// Without an id of the build, shards that began further apart get a warning.
@@ -83,7 +83,10 @@ impl<'a> Choice<'a> {
 
     /// `runs` are sorted from the newest. Returns whether that one counts.
     fn take_one(&mut self, runs: &[&'a Candidate]) -> bool {
-        let taken = find_standing_failure(runs).unwrap_or(runs[0]);
+        let taken = list_standing_failures(runs)
+            .into_iter()
+            .next()
+            .unwrap_or(runs[0]);
         self.records.push(taken);
         let is_newest = taken.path == runs[0].path;
         if !is_newest {
@@ -127,6 +130,16 @@ impl<'a> Choice<'a> {
             if let Some((one, other)) = both.filter(|(one, other)| one.build == other.build) {
                 refuse_difference((&first, one), (&second, other))?;
             }
+        }
+        let all: Vec<_> = shards.iter().map(|(record, _)| *record).collect();
+        if let Some(failed) = list_standing_failures(&all)
+            .iter()
+            .find(|run| !has_same_selection(run))
+        {
+            return Err(format!(
+                "the newest shards are of another selection, which leaves out what failed in {}",
+                failed.path.display()
+            ));
         }
         let mut attempts: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (record, shard) in shards.iter().filter(|(it, _)| has_same_selection(it)) {

@@ -1,11 +1,13 @@
 //! Decides whether a later run can take the place of a failed one.
 
+use banquet_core::verdict::rules::is_weak_pass;
 use banquet_core::verdict::{Ended, Part, Subject, Verdict};
 
 use super::search::Candidate;
 
-/// Of runs that are sorted from the newest, the first whose failure no later one has repeated.
-pub(super) fn find_standing_failure<'a>(runs: &[&'a Candidate]) -> Option<&'a Candidate> {
+/// Of runs that are sorted from the newest, those whose failure no later one has repeated.
+pub(super) fn list_standing_failures<'a>(runs: &[&'a Candidate]) -> Vec<&'a Candidate> {
+    let mut standing = Vec::new();
     let build = |run: &'a Candidate| run.tested.as_ref().and_then(|tested| tested.build.as_ref());
     let mut later: Vec<(&Candidate, Verdict)> = Vec::new();
     for run in runs
@@ -25,11 +27,11 @@ pub(super) fn find_standing_failure<'a>(runs: &[&'a Candidate]) -> Option<&'a Ca
                 .iter()
                 .any(|(next, result)| replaces(next, result, run, subject))
         }) {
-            return Some(run);
+            standing.push(run);
         }
         later.push((run, verdict));
     }
-    None
+    standing
 }
 
 fn has_failed(subject: &Subject) -> bool {
@@ -46,21 +48,25 @@ fn failed_parts(subject: &Subject) -> impl Iterator<Item = &Part> {
 
 /// Whether the run `next`, with this `result`, has repeated what failed in the subject `failed` of `run`.
 fn replaces(next: &Candidate, result: &Verdict, run: &Candidate, failed: &Subject) -> bool {
+    let [before, now] = [run, next].map(|run| run.tested.clone().unwrap_or_default());
     let Some(again) = result
         .subjects
         .iter()
         .find(|subject| subject.name == failed.name)
     else {
         // Other files may not have that subject any more, and an exploration chooses its subjects anew.
-        let digest = |run: &Candidate| run.tested.clone().and_then(|tested| tested.digest);
-        return digest(run) != digest(next) || run.is_exploration();
+        let has_other_files = before.digest != now.digest || before.commit != now.commit;
+        return has_other_files || run.is_exploration();
     };
+    if before.gate
+        && !now.gate
+        && failed.failure.as_ref().is_some_and(is_weak_pass)
+        && !again.warnings.is_empty()
+    {
+        return false;
+    }
     // A whole test also counts if an edit has moved or removed the step.
-    let is_whole = again.command == "test"
-        && next
-            .tested
-            .as_ref()
-            .is_some_and(|tested| tested.partial.is_empty());
+    let is_whole = again.command == "test" && next.tested.is_some() && now.partial.is_empty();
     let is_the_same = again.command == failed.command
         && failed.items.iter().all(|item| again.items.contains(item));
     if (is_whole || is_the_same) && matches!(again.result, Ended::Passed | Ended::Failed) {

@@ -186,3 +186,20 @@ fn merge_replaces_a_failure_only_by_a_run_of_the_failed_step() {
         project.kitchen("report --merge .").succeeds();
     }
 }
+
+#[test]
+fn merge_does_not_lose_a_failure_to_a_smaller_selection() {
+    for (shard, code) in [("", 10), ("--partition 1/1", 2)] {
+        let project = with_steps("{step: run, command: 'test $KITCHEN_CLUSTER = shop-host'}");
+        let file = project.read("kitchen.yml");
+        project.write(
+            "kitchen.yml",
+            &file.replace("{name: host}", "{name: host}, {name: bad}"),
+        );
+        project.kitchen(&format!("test {shard}")).exits(10);
+        project
+            .kitchen(&format!("test shop-host {shard}"))
+            .succeeds();
+        project.kitchen("report --merge .").exits(code);
+    }
+}

@@ -135,3 +135,19 @@ multisuites:
         .exits(10)
         .prints("is still down at the end");
 }
+
+#[test]
+#[ignore = "needs docker-systemd"]
+fn signal_without_an_end_excuses_only_the_first_death_of_its_unit() {
+    let steps = "{step: kill app, process: sleep}, sleep 3s, {step: exec app, command: id}";
+    with_units(&["worker -p Restart=always sleep 999"], steps)
+        .kitchen(GATE)
+        .succeeds();
+    with_units(
+        &["worker -p Restart=always sh -c 'mkdir /run/stale && exec sleep 999'"],
+        steps,
+    )
+    .kitchen(GATE)
+    .exits(10)
+    .prints("warning[member-down]");
+}

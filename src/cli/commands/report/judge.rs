@@ -17,7 +17,7 @@ const TESTS: [&str; 2] = ["test", "verify"];
 /// The folder that `run` names. Without `run`, the newest test, because a `destroy` often follows it.
 pub(super) fn find_test(run: Option<&str>) -> Result<Option<Entry>, CliError> {
     if let Some(folder) = run {
-        return Ok(Entry::of(folder.into()));
+        return Ok(Entry::of(folder.trim_end_matches(EVENTS).into()));
     }
     let mut entries = records::open()?.list();
     entries.retain(|entry| {
@@ -40,7 +40,7 @@ pub(super) fn judge(
             exit,
             message,
             [
-                "`kitchen report` without `--judge` shows its stored verdict. For a new one, run the test again.",
+                "`kitchen report` in its project shows the stored verdict. For a new one, run the test again.",
             ],
         )
     };

@@ -66,6 +66,18 @@ pub(super) fn parse(output: &str) -> Option<UnitReport> {
             units.insert(unit, properties);
         }
     }
+    // Many services start on demand, and end when they are idle.
+    let is_meant_to_last = |unit: &str| {
+        let policy = units
+            .get(unit)
+            .and_then(|properties| properties.get("Restart"));
+        policy.is_some_and(|policy| *policy != "no")
+    };
+    report.ends.retain(|(_, end)| {
+        end.ending != UnitEnding::Clean
+            || end.was_restarted
+            || (!end.was_stopping && is_meant_to_last(&end.unit))
+    });
     for (unit, properties) in &units {
         let is_down = matches!(
             properties.get("SubState"),
@@ -193,7 +205,6 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
             _ => {}
         }
     }
-    ends.retain(|(_, end)| end.ending != UnitEnding::Clean || end.was_restarted);
     ends
 }
 

@@ -14,6 +14,6 @@ printf '%s\n' "$records" | tail -n +501 | tail -n 1500
 echo
 systemctl show -p FinishTimestamp || exit
 echo
-systemctl show --all '*.service' -p Id -p Type -p TriggeredBy -p ActiveState -p SubState -p NRestarts \
+systemctl show --all '*.service' -p Id -p Type -p Restart -p TriggeredBy -p ActiveState -p SubState -p NRestarts \
     -p InactiveEnterTimestamp -p ActiveExitTimestamp -p ExecMainCode -p ExecMainStatus || exit
 date +Now=%s.%N

@@ -1,8 +1,8 @@
 //! Decides about each change of a member's power, ports and `ready`.
 
 use super::ruling::{
-    BRIEF_CLOSURE, DOWN_UNDER_FAULT, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
-    is_reaction_to_fault,
+    BRIEF_CLOSURE, DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, Ruling,
+    find_running_test, is_reaction_to_fault,
 };
 use super::tracks::Incident;
 use crate::timeline::Period;
@@ -66,6 +66,9 @@ impl Incident {
             _ if state.change == Change::Removed => {
                 return Ruling::Harmless("a step has removed it");
             }
+            Some(Means::Check) if self.has_outlasted_fault(evidence) => {
+                return Ruling::NotRecovered;
+            }
             _ => return INTENDED,
         };
         if self.is_of_port() && track.is_off {
@@ -95,6 +98,15 @@ impl Incident {
         }
     }
 
+    /// A command under a fault is usually its check, and is not meant to end a service for good.
+    fn has_outlasted_fault(&self, evidence: &Evidence) -> bool {
+        let state = &self.state;
+        !state.may_exit
+            && !state.change.is_from_outside()
+            && evidence.members.has_outage_at(&state.member, self.at)
+            && !evidence.members.has_outage_at(&state.member, END_OF_TIME)
+    }
+
     fn follows_signal(&self, evidence: &Evidence) -> bool {
         let recently = Period::new(self.state.since.saturating_sub(SIGNAL_TIME), self.at);
         let tracks = evidence.members.with_network_owner(&self.state.member);
@@ -112,7 +124,7 @@ impl Incident {
             interventions.filter(|intervention| intervention.means == Means::Fault(Harm::Cuts));
         let cut_until = cuts.map(|cut| cut.ended).max();
         let Some(end) = self.end else {
-            return if cut_until == Some(u64::MAX) {
+            return if cut_until == Some(END_OF_TIME) {
                 DOWN_UNDER_FAULT
             } else {
                 Ruling::Breakdown

@@ -43,6 +43,14 @@ impl Interventions {
         }
     }
 
+    /// A signal excuses nothing once its program is back, although its fault lasts until it is undone.
+    pub fn end_signals(&mut self, ended: u64) {
+        let signal = Means::Fault(Harm::Kills);
+        while self.running().any(|means| means == signal) {
+            self.end(signal, ended);
+        }
+    }
+
     pub fn running(&self) -> impl Iterator<Item = Means> {
         self.running.iter().map(|running| running.means)
     }

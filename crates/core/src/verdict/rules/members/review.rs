@@ -10,6 +10,7 @@ use crate::event::Cause;
 use crate::matrix::{WarningCode, WeakPass};
 use crate::outcome::Failure;
 use crate::timeline::Observed;
+use crate::timeline::traffic::FaultClass;
 use crate::verdict::rules::evidence::Evidence;
 use crate::verdict::text::{TRACE, count_of};
 
@@ -102,9 +103,9 @@ fn is_accepted(evidence: &Evidence, finding: &Finding<'_>, findings: &[Finding<'
 fn warn(evidence: &Evidence, finding: &Finding<'_>) -> WeakPass {
     let Finding { member, text, .. } = finding;
     let message = match finding.ruling {
-        Ruling::NotRecovered => {
-            format!("{text} under a step or fault, and is still down at the end")
-        }
+        Ruling::NotRecovered => format!("{text} under a fault, and is still down at the end"),
+        Ruling::LeftFailed => format!("{text} during a step, and is still down at the end"),
+        Ruling::Quit => format!("{text}, and nothing says that it is a job"),
         _ if finding.unit.is_some() => format!("{text}, and no step explains that"),
         _ => format!("{text}, and no step was acting on it"),
     };
@@ -161,15 +162,14 @@ pub(crate) fn awaited_recoveries(evidence: &Evidence, steps_ended: u64) -> Vec<(
         {
             continue;
         }
-        let mut deadline = steps_ended + RECOVERY_TIME;
-        if finding.ruling == Ruling::NotRecovered {
-            let faults = evidence
-                .faults
-                .iter()
-                .filter(|fault| fault.concerns(finding.member));
-            let healed = faults.filter_map(|fault| fault.until).max().unwrap_or(0);
-            deadline = deadline.max(healed + STARTUP_TIME);
-        }
+        let faults = evidence.faults.iter().filter(|fault| {
+            fault.concerns(finding.member)
+                && (finding.ruling == Ruling::NotRecovered
+                    || (fault.class == FaultClass::Network
+                        && fault.overlaps(finding.at, finding.at)))
+        });
+        let healed = faults.filter_map(|fault| fault.until).max().unwrap_or(0);
+        let deadline = (steps_ended + RECOVERY_TIME).max(healed + STARTUP_TIME);
         awaited.push((finding, deadline));
     }
     awaited

@@ -9,6 +9,9 @@ pub(super) const BRIEF_CLOSURE: u64 = 700_000;
 /// A service needs up to this many microseconds to notice that a fault has ended.
 const REACTION_TIME: u64 = 1_500_000;
 
+/// A fault that is in force then was never undone.
+pub(super) const END_OF_TIME: u64 = u64::MAX;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ruling {
     /// Nobody needs to hear of it, for this reason.
@@ -22,8 +25,10 @@ pub(crate) enum Ruling {
     Breakdown,
     /// A service that could be a job has ended after a fault, or after it had served a port.
     Quit,
-    /// A step or fault explains it, but it has outlasted that.
+    /// A fault explains it, but it has outlasted that.
     NotRecovered,
+    /// A unit has crashed during a step, and is still down.
+    LeftFailed,
 }
 
 pub(super) const INTENDED: Ruling =

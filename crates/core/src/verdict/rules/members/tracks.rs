@@ -235,8 +235,10 @@ impl Tracks {
             is_planned: state.is_planned,
         };
         let track = self.members.entry(state.member.clone()).or_default();
+        let mut was_signalled = false;
         track.open.retain(|index| {
             let incident = &mut self.incidents[*index];
+            was_signalled |= incident.cause == Some(Means::Fault(Harm::Kills));
             incident.end = incident.is_ended_by(state, is_by_fault).then_some(recovery);
             incident.end.is_none()
         });
@@ -256,6 +258,9 @@ impl Tracks {
                 cause,
                 end,
             });
+        }
+        if was_signalled && track.open.is_empty() {
+            track.interventions.end_signals(at);
         }
         let has_lost_port = self
             .open_incidents(&state.member)
@@ -339,6 +344,17 @@ impl Tracks {
         self.needed_by(name)
             .into_iter()
             .any(|needed| self.member(needed).has_outage(period))
+    }
+
+    /// Like [`Self::has_outage`], for a fault that was in force at exactly this moment.
+    pub(super) fn has_outage_at(&self, name: &str, moment: u64) -> bool {
+        self.needed_by(name).into_iter().any(|needed| {
+            let mut acting = self
+                .member(needed)
+                .interventions
+                .during(Period::new(moment, moment));
+            acting.any(|fault| fault.means.is_outage() && fault.ended >= moment)
+        })
     }
 
     /// Whether a fault in force, a step or the lack of another member can keep a member from being ready.

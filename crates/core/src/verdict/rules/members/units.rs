@@ -2,8 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::interventions::Intervention;
 use super::ruling::{
-    DOWN_UNDER_FAULT, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
+    DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
     is_reaction_to_fault,
 };
 use super::tracks::TERMINATED;
@@ -54,6 +55,7 @@ pub(super) fn judge_units(evidence: &Evidence) -> Vec<Finding<'_>> {
     let mut judge = Judge {
         evidence,
         used_excuses: HashSet::new(),
+        signalled_at: HashMap::new(),
     };
     let mut findings = Vec::new();
     for (index, (entry, end)) in ends.into_iter().enumerate() {
@@ -108,18 +110,37 @@ struct Judge<'a> {
     /// Members and units, each with the start of the command that has explained an orderly end, or with
     /// `None` for a crash.
     used_excuses: HashSet<(&'a str, &'a str, Option<u64>)>,
+    /// By member and unit: when the signal of a fault last ended it.
+    signalled_at: HashMap<(&'a str, &'a str), u64>,
 }
 
 impl<'a> Judge<'a> {
     fn rule(&mut self, end: &'a UnitEnd, period: Period, is_down: bool) -> Ruling {
         let tracks = &self.evidence.members;
-        let acting = tracks.member(&end.member).interventions.during(period);
-        let means = acting.map(|intervention| intervention.means);
+        let key = (end.member.as_str(), end.unit.as_str());
+        let signal = Means::Fault(Harm::Kills);
+        // A signal ends its unit once, however long its fault lasts.
+        let is_spent = |fault: &Intervention| {
+            fault.means == signal && self.signalled_at.get(&key) >= Some(&fault.began)
+        };
+        let (spent, acting): (Vec<_>, Vec<_>) = tracks
+            .member(&end.member)
+            .interventions
+            .during(period)
+            .partition(is_spent);
+        let means = acting.iter().map(|intervention| intervention.means);
         let cause = means
             .filter(|means| means.can_end_programs() && *means != Means::Check)
             .max();
-        let is_reaction = is_reaction_to_fault(self.evidence, &end.member, period);
+        let is_reaction = (spent.is_empty() || cause.is_some())
+            && is_reaction_to_fault(self.evidence, &end.member, period);
         let is_crash = !is_orderly(end.ending) && !is_kill(end.ending);
+        if cause == Some(signal) && (!is_crash || matches!(end.ending, UnitEnding::Signal(_))) {
+            self.signalled_at.insert(key, period.ended);
+        }
+        if end.ending == UnitEnding::Clean && !end.was_restarted && !is_down {
+            return Ruling::Named("and systemd did not restart it");
+        }
         if cause.is_none() && !is_reaction && !self.is_explained_by_command(end, period) {
             return Ruling::Breakdown;
         }
@@ -130,12 +151,12 @@ impl<'a> Judge<'a> {
                 _ => Ruling::Harmless("a step or fault has caused it, and it is over"),
             };
         }
-        let after_the_run = Period::new(u64::MAX, u64::MAX);
         match cause {
-            _ if is_reaction && tracks.has_outage(&end.member, after_the_run) => DOWN_UNDER_FAULT,
+            _ if is_reaction && tracks.has_outage_at(&end.member, END_OF_TIME) => DOWN_UNDER_FAULT,
             Some(Means::Fault(Harm::Kills | Harm::Any)) => NOT_STARTED,
             Some(Means::Fault(_)) => Ruling::NotRecovered,
-            _ if is_crash => Ruling::NotRecovered,
+            _ if is_crash && is_reaction => Ruling::NotRecovered,
+            _ if is_crash => Ruling::LeftFailed,
             _ => INTENDED,
         }
     }
