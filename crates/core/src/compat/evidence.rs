@@ -45,7 +45,7 @@ pub(crate) fn read_evidence(task: Option<&Task>, evidence: Evidence) -> rules::e
     };
     if let Some(task) = task {
         record_outline(&read_task(task), &mut |step, observed| {
-            add(0, step, observed)
+            add(0, step, observed);
         });
     }
     for (index, span) in evidence.faults.into_iter().enumerate() {

@@ -165,7 +165,7 @@ impl Ledger {
         let means = Means::Fault(entry.fault.harm());
         match &self.recorder {
             Some(recorder) if has_begun => {
-                recorder.record(&[], Observed::ActionBegan { members, means })
+                recorder.record(&[], Observed::ActionBegan { members, means });
             }
             Some(recorder) => recorder.record(&[], Observed::ActionEnded { members, means }),
             None => {}

@@ -131,7 +131,6 @@ async fn examine(job: &Job<'_>, is_complete: bool) -> Vec<Refusal> {
 
 fn list_findings(
     evidence: &Evidence,
-
     refusals: Vec<Refusal>,
     (began, failed_at): (u64, Option<u64>),
 ) -> Vec<Finding> {
@@ -168,6 +167,7 @@ fn list_findings(
             );
         }
         if let Change::PortClosed { port, .. } = incident.state.change
+            && !incident.follows_power_loss()
             && let Some(refusals) = by_port.remove(&(instance.clone(), port))
         {
             text += &format!("; {}", describe_refusals(evidence, &refusals, "there"));

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Prints the records of ends in the journal, the state of all services of systemd, and the time.
 [ -d /run/systemd/system ] || exit 0
 export TZ=UTC LC_ALL=C

@@ -63,7 +63,7 @@ pub(super) fn doubtful_failures(evidence: &Evidence) -> Vec<WeakPass> {
         match unreached_warning(path, plan, &inside) {
             Some(warning) => warnings.push(warning),
             None if step.has(Trait::EqualBranches) => {
-                warnings.extend(partial_warning(path, &inside))
+                warnings.extend(partial_warning(path, &inside));
             }
             None => {}
         }

@@ -22,6 +22,10 @@ impl Incident {
         )
     }
 
+    pub fn follows_power_loss(&self) -> bool {
+        self.cause == Some(Means::Fault(Harm::SwitchesOff))
+    }
+
     pub(super) fn judge(&self, evidence: &Evidence) -> Finding<'_> {
         Finding {
             at: self.at,

@@ -196,7 +196,7 @@ impl Tracks {
                 }
             }
             Observed::NotMeasured { member, .. } => {
-                self.member_mut(member).is_measured = Some(false)
+                self.member_mut(member).is_measured = Some(false);
             }
             Observed::SharedNetwork { member, owner } => {
                 let track = self.member_mut(member);
