@@ -1,5 +1,7 @@
 //! `kitchen report --judge`: applies today's rules to a stored run.
 
+use std::path::Path;
+
 use banquet_core::record::{EVENTS, Entry, Provenance};
 use banquet_core::verdict::Ended;
 use banquet_core::verdict::stored::{Error, judge_again};
@@ -17,7 +19,9 @@ const TESTS: [&str; 2] = ["test", "verify"];
 /// The folder that `run` names. Without `run`, the newest test, because a `destroy` often follows it.
 pub(super) fn find_test(run: Option<&str>) -> Result<Option<Entry>, CliError> {
     if let Some(folder) = run {
-        return Ok(Entry::of(folder.trim_end_matches(EVENTS).into()));
+        // The folder gives the run its name, and `.` has none.
+        let folder = Path::new(".").join(folder.trim_end_matches(EVENTS));
+        return Ok(folder.canonicalize().ok().and_then(Entry::of));
     }
     let mut entries = records::open()?.list();
     entries.retain(|entry| {
