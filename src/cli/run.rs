@@ -235,7 +235,7 @@ impl Run {
             compose: compose_screen(&self.plan, session),
             is_gate: self.options.gate,
             folds_steps: self.folds_steps,
-            words: StepWords::of(&self.plan),
+            words: StepWords::from_plan(&self.plan),
         };
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);

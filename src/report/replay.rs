@@ -28,7 +28,7 @@ pub struct Replay {
     /// On a server, what precedes the name of a collected file in its URL.
     pub(crate) file_url: Option<String>,
     pub(crate) tested: Option<Provenance>,
-    /// For a run without a record.
+    /// Needed only if the run has no record to read them from.
     pub(super) words: StepWords,
 }
 

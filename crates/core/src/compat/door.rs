@@ -14,8 +14,8 @@ use crate::run::{self, CheckCoverage, Control, Kitchen, RunHandle};
 use crate::verdict::rules;
 
 impl Planner<'_> {
-    /// What `command` will do to `subjects`. What keeps a task from running is in its
-    /// `Task::obstacles`; the plan can be printed nevertheless.
+    /// Plans `command` for `subjects`. A task that cannot run has its reasons in `Task::obstacles`, and
+    /// can still be printed.
     pub fn plan(
         &self,
         subjects: &[Subject],
@@ -45,7 +45,7 @@ impl Task {
         read_task(self).begins_anew()
     }
 
-    /// What there is to run for `step` of `instance`.
+    /// The tests that the planner has found for `step` of `instance`.
     pub fn found_tests(&self, instance: &str, step: Option<&Step>) -> Option<&FoundTests> {
         let address = step.map(|step| std::ptr::from_ref(step).addr());
         self.tests.get(&(instance.to_owned(), address))
@@ -53,15 +53,15 @@ impl Task {
 }
 
 impl Sought {
-    /// For an action on `instance`: that of `step`, or of the instance by itself, whose tests are
-    /// where the steps look that verify it.
+    /// Where `step` looks for the tests of `instance`. Without a step that runs tests, these are the
+    /// directories of all steps that verify the instance.
     pub fn of(task: &Task, instance: &Instance, step: Option<&Step>) -> Self {
         Self::of_verify(task, instance, step.filter(|step| step.form().runs_tests))
     }
 }
 
 impl StepWords {
-    pub fn of(plan: &Plan) -> Self {
+    pub fn from_plan(plan: &Plan) -> Self {
         let mut all = Self::default();
         for task in &plan.tasks {
             let words = all.0.entry(task.subject.name().into()).or_default();
@@ -78,7 +78,7 @@ impl StepWords {
 impl CheckCoverage {
     /// `duration` is that of the unchanged test.
     pub fn new(task: &Task, duration: Duration) -> Self {
-        Self::of_task(&read_task(task), duration)
+        Self::from_task(&read_task(task), duration)
     }
 
     /// A warning for each check of `task` that has failed in none of the runs.

@@ -28,7 +28,7 @@ impl Mutation {
         cluster.visit_nodes(&mut |path, node| {
             let is_exempt = (1..=path.len())
                 .filter_map(|end| cluster.node_at(&path[..end]))
-                .any(|it| it.options().is_exempt_from_mutation);
+                .any(|outer| outer.options().is_exempt_from_mutation);
             if let StepNode::Step(step) = node
                 && step.form().provisions
                 && !(is_exempt || step.checks() || step.options.expect_failure)
@@ -42,7 +42,7 @@ impl Mutation {
                 });
             }
         });
-        for member in cluster.members.iter().filter(|it| is_eligible(it)) {
+        for member in cluster.members.iter().filter(|member| is_eligible(member)) {
             let before_step = first_check_after_setup(cluster, &member.suite);
             mutations.push(Self::SwitchOff {
                 suite: member.suite.clone(),
@@ -58,7 +58,8 @@ impl Mutation {
     /// The driver cannot switch the member off.
     pub fn apply(&self, task: &Task, registry: &Registry) -> Result<Task, String> {
         let mut task = task.clone();
-        (task.cleanup, task.reuse) = (Some(DestroyPolicy::Always), false);
+        task.cleanup = Some(DestroyPolicy::Always);
+        task.reuse = false;
         match self {
             Self::SkipConverge { step, .. } => {
                 task.items.retain(
@@ -96,26 +97,30 @@ impl Mutation {
 /// The first numbered step with a check after the member's first converge, or after its creation.
 fn first_check_after_setup(cluster: &Cluster, suite: &str) -> usize {
     let position = |is_wanted: fn(&Form) -> bool| {
-        let is_it = |step: &Step| step.is_on(suite) && is_wanted(step.form());
-        cluster.steps.iter().position(|node| node.has(&is_it))
+        let is_setup = |step: &Step| step.is_on(suite) && is_wanted(step.form());
+        cluster.steps.iter().position(|node| node.has(&is_setup))
     };
-    let start = position(|it| it.provisions)
-        .or_else(|| position(|it| it.adds_member))
+    let start = position(|form| form.provisions)
+        .or_else(|| position(|form| form.adds_member))
         .map_or(0, |index| index + 1);
     let check = cluster.steps[start..].iter().position(StepNode::checks);
     check.map_or(cluster.steps.len(), |offset| start + offset) + 1
 }
 
 fn switch_off_step(task: &Task, suite: &str, registry: &Registry) -> Result<StepNode, String> {
-    let member = task.subject.members().iter().find(|it| it.suite == suite);
-    let name = member.map_or("", |it| &it.driver.name);
+    let member = task
+        .subject
+        .members()
+        .iter()
+        .find(|member| member.suite == suite);
+    let name = member.map_or("", |member| &member.driver.name);
     let supported = registry
         .driver(name)
-        .map(|it| it.capabilities().power)
+        .map(|driver| driver.capabilities().power)
         .unwrap_or_default();
     let power = [Power::Kill, Power::Stop]
         .into_iter()
-        .find(|it| supported.contains(it));
+        .find(|power| supported.contains(power));
     let fault = Fault::Power(power.ok_or(format!("driver {name} cannot switch machines off"))?);
     let text = format!("{} {suite}", fault.word());
     Ok(StepNode::Step(Arc::new(Step {

@@ -97,7 +97,7 @@ impl Record {
             count += 1;
             subject = format!("{name} #{count}{}", self.suffix);
         }
-        for words in StepWords::of(plan).0.into_values() {
+        for words in StepWords::from_plan(plan).0.into_values() {
             self.writer.words.0.insert(subject.clone(), words);
         }
         subject

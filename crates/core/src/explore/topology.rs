@@ -98,7 +98,7 @@ impl Topology {
             .graph
             .listeners
             .get(server)
-            .filter(|it| !it.is_empty() && protocol == Protocol::Tcp);
+            .filter(|ports| !ports.is_empty() && protocol == Protocol::Tcp);
         if known.map_or(port < FIRST_EPHEMERAL_PORT, |it| it.contains(&port)) {
             self.graph.connect(client, server).insert((port, protocol));
         }
@@ -129,11 +129,10 @@ impl Topology {
         let clients = entrances
             .iter()
             .filter(|it| self.fixed_ports(it).is_empty() || settings.from.as_ref() == Some(it));
-        let asked = Vec::from_iter(
-            clients
-                .flat_map(|it| self.graph.servers(it))
-                .map(String::from),
-        );
+        let asked: Vec<_> = clients
+            .flat_map(|client| self.graph.servers(client))
+            .map(String::from)
+            .collect();
         entrances.extend(asked);
         entrances
     }

@@ -15,7 +15,7 @@ pub(crate) struct Failure {
     pub hints: Vec<String>,
     /// Whether it is the answer that the step asks for. Only this satisfies `expect_failure`.
     pub verdict: bool,
-    /// That of the command that has failed.
+    /// Set if the failure is that of a command.
     pub exit_code: Option<i32>,
 }
 

@@ -7,7 +7,7 @@ pub(crate) use failure::{Failure, FailureKind};
 
 use crate::event;
 
-/// See [`event::Outcome`].
+/// An [`event::Outcome`] with the engine's own failures.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Outcome {
     Passed,

@@ -14,7 +14,7 @@ use crate::matrix::{self, Instance};
 use crate::plan::tree::{Item, Step, Task, each};
 
 impl Sought {
-    /// See [`Sought::of`]. `verify` is a step that runs tests.
+    /// Without `verify`, it has the directories of all steps that verify `instance`.
     pub(crate) fn of_verify(
         task: &super::task::Task,
         instance: &Instance,

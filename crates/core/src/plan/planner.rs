@@ -21,7 +21,7 @@ pub struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// See [`Planner::plan`].
+    /// The typed tasks from which [`Planner::plan`] makes a released plan.
     pub(crate) fn plan_tasks(
         &self,
         table: &'static StepTable,

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::reader::for_each_line;
 use crate::event::{Event, EventKind};
 
-/// By subject, and then by the path of the step.
+/// The word of each step, by its subject and then by its path.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
 pub struct StepWords(pub(crate) HashMap<String, HashMap<Vec<usize>, String>>);

@@ -21,8 +21,7 @@ pub struct CheckCoverage {
 }
 
 impl CheckCoverage {
-    /// See [`CheckCoverage::new`].
-    pub(crate) fn of_task(task: &Task, duration: Duration) -> Self {
+    pub(crate) fn from_task(task: &Task, duration: Duration) -> Self {
         Self {
             results: Arc::new(Mutex::new(list_checks(task))),
             step_limit: TimeLimit::new(
@@ -41,7 +40,6 @@ impl CheckCoverage {
         }
     }
 
-    /// See [`CheckCoverage::warnings`].
     pub(crate) fn list_warnings(&self, task: &Task) -> Vec<WeakPass> {
         checks_that_never_failed(task, &locked(&self.results))
     }

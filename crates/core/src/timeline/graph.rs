@@ -8,7 +8,7 @@ type Ports = BTreeSet<(u16, Protocol)>;
 
 #[derive(Default)]
 pub(crate) struct Graph {
-    /// By client, and then by server.
+    /// The ports in use, by client and then by server.
     edges: BTreeMap<String, BTreeMap<String, Ports>>,
     /// The TCP ports on which each member has listened, if they were measured.
     pub listeners: BTreeMap<String, BTreeSet<u16>>,

@@ -1,4 +1,4 @@
-//! What a run has observed, as plain data that can be written and read back. The verdict, `explore` and
+//! The observations of a run, as plain data that can be read back. The verdict, `explore` and
 //! the reports all use these types. Times are microseconds, and moments count from 1970, as in the file.
 
 pub(crate) mod checks;

@@ -1,4 +1,4 @@
-//! What the verdict needs to know of the plan. A timeline begins with it, so that it can be judged alone.
+//! The parts of the plan that the verdict needs. A timeline begins with them, so that it can be judged alone.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use crate::matrix::{WarningCode, WeakPass};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Outline {
-    /// By instance.
+    /// The keys are the names of instances.
     pub members: BTreeMap<String, MemberOutline>,
     /// The codes of the warnings that the multisuite accepts.
     pub accepted: Vec<String>,
     /// The weak passes that the plan alone has shown.
     pub warnings: Vec<WeakPass>,
-    /// By path. Each has a line of its own in the file.
+    /// The keys are paths. Each step has a line of its own in the file.
     #[serde(skip)]
     pub steps: BTreeMap<Vec<usize>, StepOutline>,
 }

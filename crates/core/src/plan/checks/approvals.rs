@@ -54,7 +54,7 @@ fn left_out(task: &Task) -> Option<String> {
             Item::All { action, members } if action.form.provisions || action.form.runs_tests => {
                 let does = |step: &Step| {
                     step.action.kind == action.kind
-                        && members.iter().any(|it| step.is_on(&it.suite))
+                        && members.iter().any(|member| step.is_on(&member.suite))
                 };
                 steps[*index..].iter().any(|it| it.has(&does))
             }

@@ -69,7 +69,7 @@ impl Walk<'_> {
             return shape.children.iter().for_each(|node| self.node(node));
         }
         // In another turn than the one that is looked at a member may come to life.
-        for step in changed(shape.children.iter(), |it| it.adds_member) {
+        for step in changed(shape.children.iter(), |form| form.adds_member) {
             self.gone.remove(step.suite.as_deref().unwrap_or_default());
         }
         let before = self.gone.clone();
@@ -85,8 +85,8 @@ impl Walk<'_> {
         for node in steps {
             self.node(node);
         }
-        let created = changed(shape.children.iter(), |it| it.adds_member);
-        for step in changed(shape.children.iter(), |it| it.removes_member) {
+        let created = changed(shape.children.iter(), |form| form.adds_member);
+        for step in changed(shape.children.iter(), |form| form.removes_member) {
             let anew = created.iter().any(|other| other.suite == step.suite);
             if !anew {
                 self.happened(&step);

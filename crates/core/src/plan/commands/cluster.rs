@@ -220,8 +220,8 @@ impl Planner<'_> {
                     .to_released()
                     .all_options()
                     .iter()
-                    .any(|it| it.expect_failure);
-            let part = kept(cluster, whole, &mut |it| has_failed(it))
+                    .any(|options| options.expect_failure);
+            let part = retain_steps(cluster, whole, &mut |step| has_failed(step))
                 .filter(|_| only_verifies && number == until);
             task.items.push(Item::Step {
                 number,
@@ -351,13 +351,13 @@ fn numbered(cluster: &Cluster, keep: &mut impl FnMut(&Step) -> bool) -> Vec<Item
         .filter_map(|(index, node)| {
             Some(Item::Step {
                 number: index + 1,
-                node: kept(cluster, node, keep)?,
+                node: retain_steps(cluster, node, keep)?,
             })
         })
         .collect()
 }
 
-fn kept(
+fn retain_steps(
     cluster: &Cluster,
     node: &StepNode,
     keep: &mut impl FnMut(&Step) -> bool,
@@ -372,7 +372,7 @@ fn kept(
     };
     let mut children = Vec::new();
     for (child, number) in block.shape.children.iter().zip(1..) {
-        let kept = kept(cluster, child, keep);
+        let kept = retain_steps(cluster, child, keep);
         match &kept {
             None => part.left_out.push(title(child)),
             Some(StepNode::Block(inner)) => part.left_out.extend_from_slice(inner.left_out()),

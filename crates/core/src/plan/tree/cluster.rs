@@ -72,7 +72,7 @@ impl ClusterReader {
     }
 }
 
-/// By suite.
+/// The `start` and `ready` steps, by the name of their suite.
 #[derive(Default)]
 pub(crate) struct ServiceSteps {
     start: HashMap<String, Vec<Step>>,

@@ -10,7 +10,7 @@ use crate::matrix::actions::{Effect, Form};
 use crate::matrix::{self, ActionKind, StepOptions};
 use crate::plan::api::describe::{Describe, DescribeBlock};
 
-/// What a step does.
+/// A step's kind and code, without its member and options.
 #[derive(Clone)]
 pub(crate) struct Action {
     pub form: &'static Form,
@@ -139,6 +139,14 @@ impl StepNode {
                 child.visit(path, visitor);
                 path.pop();
             }
+        }
+    }
+
+    /// The titles of the steps that the command leaves out of a block.
+    pub fn left_out(&self) -> &[String] {
+        match self {
+            Self::Step(_) => &[],
+            Self::Block(block) => block.left_out(),
         }
     }
 

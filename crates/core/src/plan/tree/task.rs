@@ -15,13 +15,13 @@ pub(crate) struct Task {
     pub items: Vec<Item>,
     pub services: Arc<ServiceSteps>,
     pub table: &'static StepTable,
-    /// By suite, for the actions that are not a `verify` step. Finding it visits all those steps.
+    /// Caches the test directories of each suite, because finding them visits all `verify` steps.
     pub(in crate::plan) sought: Mutex<HashMap<String, released::Sought>>,
     /// It gets its `items` only when the planner has finished.
     pub released: released::Task,
 }
 
-/// See [`released::Item`].
+/// A [`released::Item`] with typed steps.
 pub(crate) enum Item {
     Gossip(Vec<Arc<Instance>>),
     All {

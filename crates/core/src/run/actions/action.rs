@@ -64,7 +64,8 @@ async fn with_events(
     work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let (place, action) = (job.place(&work.instance, scope), work.action.kind);
+    let place = job.place(&work.instance, scope);
+    let action = work.action.kind;
     let attempt = Attempt::on(member);
     job.send(EventKind::Attempted {
         place: place.clone(),

@@ -165,6 +165,6 @@ impl CrashService<'_> {
 
     fn ledger_entry(&self) -> Option<LedgerEntry> {
         let mut all = self.main.job.ledger.broken().into_iter();
-        all.find(|it| it.tag == self.target.tag)
+        all.find(|entry| entry.tag == self.target.tag)
     }
 }

@@ -123,7 +123,7 @@ impl<'a> EvidenceService<'a> {
     /// The observations of all steps since `moment` for which `select` has a value.
     pub fn select_since<T>(self, moment: u64, select: impl Fn(&Observed) -> Option<T>) -> Vec<T> {
         self.job.recorder.read(|evidence| {
-            let recent = evidence.entries.iter().filter(|it| it.at >= moment);
+            let recent = evidence.entries.iter().filter(|entry| entry.at >= moment);
             recent.filter_map(|it| select(&it.observed)).collect()
         })
     }

@@ -66,7 +66,7 @@ impl FaultTarget<'_> {
             job, member, scope, ..
         } = self.machine;
         let silences = job.ledger.silences(&member.instance.name);
-        let moves = new_address || silences.iter().any(|it| it.fault.changes_address());
+        let moves = new_address || silences.iter().any(|entry| entry.fault.changes_address());
         if recreation::needs_machine(member) {
             power::on(job, member, Switch::Recreate, scope).await?;
             recreation::mark_replaced(member)?;

@@ -11,7 +11,7 @@ use super::handles::{FaultTarget, Machine, StepContext};
 use crate::event::Cause;
 use crate::matrix::actions::Form;
 use crate::matrix::{self, ActionKind};
-use crate::outcome::Failure;
+use crate::outcome::{Failure, Outcome};
 use crate::plan::tree::{Action, Shape, StepNode};
 use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
@@ -146,8 +146,19 @@ pub(crate) struct BlockContext<'a> {
     pub steps: &'a [StepNode],
     /// One for each of `steps`.
     pub scopes: &'a [Scope],
-    /// That of the block itself.
+    /// The scope of the block itself.
     pub scope: &'a Scope,
+}
+
+impl BlockContext<'_> {
+    /// Runs the child at `index`. Fails if it fails, or if the block has been cancelled meanwhile.
+    pub async fn run_step(self, index: usize) -> Result<(), Failure> {
+        match self.run.node(&self.steps[index], &self.scopes[index]).await {
+            Outcome::Failed(failure) => Err(failure),
+            _ if self.scope.cancel.is_cancelled() => Err(Failure::interrupted()),
+            _ => Ok(()),
+        }
+    }
 }
 
 impl Action {

@@ -1,6 +1,5 @@
-//! Attempts and rounds of a step or block, and what its failure means: allowed, expected, or the end.
+//! Repeats a step or block for `retries` and `repeat`, and applies `allow_failure` to the result.
 
-use std::pin::pin;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -8,32 +7,23 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::time::Instant;
 
-use super::block::run_block;
-use super::cancellation::blame_cancellation;
-use super::group::run_group;
-use super::infrastructure::blame_infrastructure;
 use super::job::Job;
 use super::mutated::run_mutated;
 use super::node::RunNode;
-use super::scope::{Enough, Scope, sleep};
+use super::scope::{Scope, sleep};
+use super::single_attempt::Attempt;
 use super::stalled::blame_stall;
-use super::step::{perform, prepare_watchers};
-use crate::event::{Cause, EventKind, Place};
-use crate::matrix::{FailureReason, Repeat, StepOptions, TimeLimit, WarningCode};
-use crate::outcome::{Failure, FailureKind, Outcome};
+use crate::event::{EventKind, Place};
+use crate::matrix::{Repeat, StepOptions, TimeLimit, WarningCode};
+use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
 use crate::plan::tree::StepNode;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
-use crate::run::monitor::{cause, checkpoints};
+use crate::run::monitor::checkpoints;
 use crate::run::observers::clock::micros;
-use crate::run::observers::expected_failure::Captured;
-use crate::run::observers::line_watcher::LineWatcher;
-use crate::run::observers::mistake::is_mistake;
-use crate::run::observers::observe::observe_check;
 use crate::timeline::Observed;
 use crate::verdict::rules::Fact;
-use crate::verdict::text::OTHER_REASON;
 
 /// The least time that a round may go on after the `timeout` of all rounds.
 const LAST_ROUND: Duration = Duration::from_secs(10);
@@ -126,7 +116,7 @@ impl<'a> Tries<'a> {
             self.job.record(&scope.step, Observed::StepEnded { began });
         }
         let outcome = match ended {
-            Ok(()) => match left_out(self.node) {
+            Ok(()) => match self.node.left_out() {
                 [] => Outcome::Passed,
                 left => Outcome::Partly(left.to_vec()),
             },
@@ -176,7 +166,15 @@ impl<'a> Tries<'a> {
                 self.job.clock.now(),
                 self.job.baselines.count_changes(&scope.step),
             );
-            let ended = self.attempt(scope).await;
+            let current = Attempt {
+                job: self.job,
+                node: self.node,
+                options: self.options,
+                title: &self.title,
+                number: attempt,
+                limit: self.limit_of_attempt(),
+            };
+            let ended = current.run(scope).await;
             // Another attempt of `idempotent` would find nothing left to change.
             let has_changed = self.job.baselines.count_changes(&scope.step) > changes;
             let again =
@@ -289,75 +287,6 @@ impl<'a> Tries<'a> {
         summed_up(failed, round, repeat)
     }
 
-    /// One attempt, with `expect_failure` applied to its result.
-    async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
-        // A step that watches must begin before the steps beside it. Their faults delimit its packets.
-        let is_delimited = matches!(self.node, StepNode::Step(step) if !step.form().watches && (step.checks() || self.options.expect_failure));
-        if is_delimited {
-            checkpoints::delimit_check(self.job).await;
-        }
-        let mut scope = scope.within(self.limit_of_attempt());
-        let goes_on = scope.may_fail
-            || self.options.allow_failure
-            || self.attempts.load(Ordering::Relaxed) <= self.options.retries;
-        scope.may_fail = goes_on || self.options.expect_failure;
-        let outer_output = scope.captured.clone();
-        if self.options.expect_failure || scope.mistake.is_some() {
-            scope.mistake = Some(LineWatcher::new(|line| is_mistake(line).then_some(line)));
-            scope.captured = Some(Captured::default());
-        }
-        let began = self.job.clock.now();
-        let mut ended = match scope.enough.clone() {
-            Some(enough) => self.beside(enough, &scope).await,
-            None => self.once(&scope).await,
-        };
-        if let Some(line) = scope.mistake.as_ref().and_then(LineWatcher::found) {
-            let hint = format!("Its code has a mistake: {line}");
-            ended = ended.map_err(|failure| failure.with_verdict(false).hint(hint));
-        }
-        if let (Err(failure), Some(member)) = (&ended, self.job.member_of(self.node))
-            && failure.cause == Cause::Infrastructure
-        {
-            // The way may be broken: the next attempt finds a new one.
-            member.connection.forget().await;
-        }
-        let reason = self.failure_reason()?;
-        let output = scope.captured.clone().unwrap_or_default();
-        // A stated exit code makes any end of the command its answer, also 127.
-        if reason
-            .as_ref()
-            .is_some_and(|it| it.exit_code.is_some() && it.exit_code == output.summary().exit_code)
-        {
-            ended = ended.map_err(|failure| {
-                let is_answer = matches!(failure.cause, Cause::Verify | Cause::Converge);
-                failure.with_verdict(is_answer)
-            });
-        }
-        self.record_observation(&scope, began, &ended);
-        if is_delimited {
-            checkpoints::delimit_check(self.job).await;
-        }
-        if self.options.expect_failure {
-            ended = self.inverted(ended, reason.as_ref(), &output);
-            ended = ended.map_err(|it| blame_stall(self.job, &scope, None, began, it));
-            scope.may_fail = goes_on;
-            ended = blame_cancellation(self.job, &scope, ended).await;
-        }
-        if let Some(outer) = outer_output.filter(|_| ended.is_err() && !self.options.allow_failure)
-        {
-            outer.absorb(&output);
-        }
-        match (ended, self.node) {
-            (Err(failure), StepNode::Step(_)) if !goes_on => {
-                let member = self.job.member_of(self.node);
-                Err(cause::explain(self.job, member, began, failure)
-                    .boxed()
-                    .await)
-            }
-            (ended, _) => ended,
-        }
-    }
-
     fn limit_of_attempt(&self) -> Option<&TimeLimit> {
         let ends_at_timeout =
             matches!(self.node, StepNode::Step(step) if step.form().ends_at_timeout);
@@ -365,141 +294,6 @@ impl<'a> Tries<'a> {
         limit
             .filter(|_| !ends_at_timeout || self.options.timeout.is_none())
             .filter(|_| self.limit_of_all_rounds().is_none())
-    }
-
-    fn record_observation(&self, scope: &Scope, began: u64, result: &Result<(), Failure>) {
-        let StepNode::Step(step) = self.node else {
-            return;
-        };
-        // A converge that must fail is a check of the fault under which it runs.
-        if step.checks() || (step.form().provisions && scope.captured.is_some()) {
-            observe_check(self.job, step, scope, began, result);
-        }
-        // A verify counts its tests by itself.
-        let has_run = |it: &Failure| it.verdict || it.kind == FailureKind::Stalled;
-        let has_verdict = result.as_ref().map_or_else(has_run, |()| true);
-        if step.checks() && !step.form().runs_tests && has_verdict {
-            self.job.tested();
-        }
-    }
-
-    /// The map form of `expect_failure`, with its expressions replaced.
-    fn failure_reason(&self) -> Result<Option<FailureReason>, Failure> {
-        let Some(reason) = &self.options.failure_reason else {
-            return Ok(None);
-        };
-        let instance = self
-            .job
-            .member_of(self.node)
-            .map(|member| &*member.instance);
-        let expressions = self
-            .job
-            .expressions(instance, self.node.has(&|step| step.rolling));
-        let replace = |text: &Option<String>| {
-            text.as_ref()
-                .map(|it| expressions.text(it, self.node.origin()))
-                .transpose()
-        };
-        Ok(Some(FailureReason {
-            exit_code: reason.exit_code,
-            contains: replace(&reason.contains)?,
-            matches: replace(&reason.matches)?,
-        }))
-    }
-
-    /// The result of what must fail.
-    fn inverted(
-        &self,
-        ended: Result<(), Failure>,
-        reason: Option<&FailureReason>,
-        output: &Captured,
-    ) -> Result<(), Failure> {
-        const OTHER: &str =
-            "`expect_failure` expects that the step itself says no, and this is another failure.";
-        match ended {
-            // What would have failed may be what was left out.
-            Ok(()) if !left_out(self.node).is_empty() => Ok(()),
-            Ok(()) => Err(Failure::verdict(
-                Cause::Verify,
-                format!("{} was expected to fail, and passed", self.title),
-            )),
-            Err(failure) if failure.verdict => match reason
-                .map(|it| output.find_mismatch(it))
-                .transpose()?
-                .flatten()
-            {
-                None => Ok(()),
-                Some(mismatch) => {
-                    let message = format!("{} {OTHER_REASON}: {mismatch}", self.title);
-                    Err(Failure::new(Cause::Verify, message)
-                        .hint(format!("The failure was: {}", failure.message)))
-                }
-            },
-            Err(failure) => Err(failure.hint(OTHER)),
-        }
-    }
-
-    /// Once, ended with the steps that it runs beside: then it has passed, unless it checks
-    /// something, which is skipped. Tests, and what leads to them, are ended only where the steps
-    /// have failed: the first half of them would say nothing.
-    async fn beside(&self, mut enough: Enough, scope: &Scope) -> Result<(), Failure> {
-        let ends_by_itself = match self.node {
-            StepNode::Step(step) => step.form().watches,
-            StepNode::Block(block) => block.shape.form.starts_all_at_once(),
-        };
-        if ends_by_itself {
-            return self.once(scope).await;
-        }
-        enough.finish |= self
-            .node
-            .has(&|step| step.form().runs_tests || step.form().watches);
-        let end = if enough.finish {
-            &enough.failed
-        } else {
-            &enough.over
-        };
-        let mut inner = scope.clone();
-        inner.enough = enough.finish.then(|| enough.clone());
-        inner.cancel = scope.cancel.child_token();
-        let mut work = pin!(self.once(&inner));
-        tokio::select! {
-            biased;
-            ended = &mut work => return ended,
-            () = end.cancelled() => inner.cancel.cancel(),
-        }
-        match work.await {
-            // What was ended before it had a result has tested nothing.
-            Err(failure) if self.node.checks() => Err(failure),
-            Err(failure) if failure.cause == Cause::Interrupted && !scope.cancel.is_cancelled() => {
-                Ok(())
-            }
-            ended => ended,
-        }
-    }
-
-    async fn once(&self, scope: &Scope) -> Result<(), Failure> {
-        match self.node {
-            StepNode::Step(step) => {
-                let result = perform(self.job, step, scope).await;
-                let result = blame_cancellation(self.job, scope, result).await;
-                blame_infrastructure(self.job, self.job.member_of(self.node), result).await
-            }
-            StepNode::Block(block) => match &block.options.group {
-                Some(group) => run_group(self.job, block, group, scope).boxed().await,
-                None => {
-                    prepare_watchers(self.job, block, scope).boxed().await;
-                    run_block(self.job, block, scope).await
-                }
-            },
-        }
-    }
-}
-
-/// The steps that the command leaves out of `node`; none of a step, which is whole.
-fn left_out(node: &StepNode) -> &[String] {
-    match node {
-        StepNode::Step(_) => &[],
-        StepNode::Block(block) => block.left_out(),
     }
 }
 

@@ -26,8 +26,7 @@ use crate::run::events::described;
 use crate::run::events::secrets::secrets;
 use crate::run::events::sink::Sink;
 use crate::run::events::summary::{StepSummary, SubjectSummary, Summary};
-use crate::run::fault::entry::ReadFault;
-use crate::run::fault::ledger::left;
+use crate::run::fault::entry::{ReadFault, describe_in_force};
 use crate::run::kitchen::{Kitchen, Options, Run, Stop};
 use crate::run::members::member::Member;
 use crate::run::members::own;
@@ -263,7 +262,7 @@ impl Dispatcher<'_> {
         let Some(cluster) = &task.cluster else { return };
         let record = ClusterRecord::read(&self.run.kitchen.project.kitchen(), &cluster.name);
         if let Ok(record) = record
-            && let Some(left) = left(&record.broken)
+            && let Some(left) = describe_in_force(&record.broken)
         {
             let message = format!("{left} `kitchen heal {}` undoes it.", cluster.name);
             self.run.sink.warn(task.subject.name(), &message).await;

@@ -17,6 +17,7 @@ pub(crate) mod outputs;
 mod port_access;
 pub(crate) mod scope;
 pub(crate) mod seat;
+mod single_attempt;
 pub(crate) mod stalled;
 pub(crate) mod step;
 pub(crate) mod work;

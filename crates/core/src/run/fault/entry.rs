@@ -41,3 +41,17 @@ impl LedgerEntry {
         self.fault.link_effect()
     }
 }
+
+/// A fault and its members, for messages.
+pub(crate) fn describe_fault(fault: &Broken) -> String {
+    format!("`{}` on {}", fault.step, fault.members())
+}
+
+/// A sentence that lists `faults`, if there are any.
+pub(crate) fn describe_in_force(faults: &[impl Borrow<Broken>]) -> Option<String> {
+    let all: Vec<String> = faults
+        .iter()
+        .map(|fault| describe_fault(fault.borrow()))
+        .collect();
+    (!all.is_empty()).then(|| format!("Still in force: {}.", all.join("; ")))
+}

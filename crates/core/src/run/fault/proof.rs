@@ -22,9 +22,9 @@ impl FaultTarget<'_> {
         };
         let message = format!("`{}` on {}: {reason}", self.text, member.instance.name);
         let is_known = job.recorder.read(|evidence| {
-            evidence.entries.iter().any(|it| {
-                it.step == step
-                    && matches!(&it.observed, Observed::FaultIneffective { message: known, .. } if *known == message)
+            evidence.entries.iter().any(|entry| {
+                entry.step == step
+                    && matches!(&entry.observed, Observed::FaultIneffective { message: known, .. } if *known == message)
             })
         });
         if is_known {
@@ -49,12 +49,13 @@ impl FaultTarget<'_> {
         } = self.machine;
         let name = &member.instance.name;
         // Only faults that commands set are stored with their tag.
-        let has_tag = |it: &LedgerEntry| !self.tag.is_empty() && it.tag == self.tag;
+        let has_tag = |entry: &LedgerEntry| !self.tag.is_empty() && entry.tag == self.tag;
         if !self.may_restart || job.ledger.deferred(name).iter().any(has_tag) {
             return None;
         }
-        let is_own =
-            |it: &LedgerEntry| it.step == self.text && it.concerns(name) && it.tag == self.tag;
+        let is_own = |entry: &LedgerEntry| {
+            entry.step == self.text && entry.concerns(name) && entry.tag == self.tag
+        };
         let broken = job.ledger.broken().into_iter().find(is_own);
         let recorded = broken.and_then(|it| job.recorder.step_of(&it));
         recorded.or_else(|| (!scope.step.is_empty()).then(|| scope.step.clone()))

@@ -44,7 +44,8 @@ pub(in crate::run) fn begin(
     if let Some(requested) = RequestedFaults::current() {
         requested.add_recreated(&member.instance.name);
     }
-    let (mut state, created) = (member.state(), job.task.table.create.form.word);
+    let mut state = member.state();
+    let created = job.task.table.create.form.word;
     state.set(NEEDS_MACHINE, true);
     if !converges {
         job.converges.forget(&member.instance.suite);

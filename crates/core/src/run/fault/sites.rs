@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use super::ledger::left;
 use super::report::report_healed;
 use crate::event::Cause;
 use crate::matrix::Instance;
@@ -12,7 +11,7 @@ use crate::outcome::Failure;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::fault::entry::LedgerEntry;
+use crate::run::fault::entry::{LedgerEntry, describe_in_force};
 use crate::run::members::member::Member;
 use crate::state::Site;
 
@@ -108,7 +107,7 @@ pub(in crate::run) fn none_outlives(
 ) -> Result<(), Failure> {
     let mut broken = job.ledger.broken();
     broken.retain(|it| it.outlives_members() && members.iter().any(|one| it.concerns(&one.name)));
-    let (Some(left), Some(cluster)) = (left(&broken), &job.task.cluster) else {
+    let (Some(left), Some(cluster)) = (describe_in_force(&broken), &job.task.cluster) else {
         return Ok(());
     };
     Err(Failure::new(Cause::Infrastructure, "a fault on the workstation could not be undone")

@@ -12,8 +12,7 @@ use super::sites;
 use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::fault::entry::LedgerEntry;
-use crate::run::fault::ledger::left;
+use crate::run::fault::entry::{LedgerEntry, describe_in_force};
 use crate::run::members::service::ready;
 use crate::run::monitor::checkpoints;
 use crate::state::Site;
@@ -135,15 +134,15 @@ pub(in crate::run) async fn undo_all(job: &Job<'_>) -> Result<(), Failure> {
         return Ok(());
     }
     let scope = Scope::new(&job.run.stop.now);
-    mend(job, broken, &scope)
-        .await
-        .map_err(|failure| match left(&job.ledger.broken()) {
+    mend(job, broken, &scope).await.map_err(|failure| {
+        match describe_in_force(&job.ledger.broken()) {
             Some(left) => failure.hint(left).hint(format!(
                 "`kitchen heal {0}` tries again, `kitchen destroy {0}` removes it.",
                 job.task.subject.lock()
             )),
             None => failure,
-        })
+        }
+    })
 }
 
 /// What an earlier run left broken is reported and undone. Gives whether there was anything.
@@ -177,7 +176,7 @@ pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure>
 }
 
 pub(in crate::run) async fn warn_of_held(job: &Job<'_>) {
-    if let Some(left) = left(&job.ledger.held_and_transient().0) {
+    if let Some(left) = describe_in_force(&job.ledger.held_and_transient().0) {
         let cluster = job.task.subject.lock();
         job.warn(&format!("{left} `kitchen heal {cluster}` undoes it."))
             .await;

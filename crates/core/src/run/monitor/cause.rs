@@ -145,7 +145,7 @@ fn list_findings(
     let mut seen = HashSet::new();
     let mut incidents: Vec<_> = evidence.members.incidents.iter().rev().collect();
     incidents.retain(|incident| is_cause_of_failure(incident, evidence, began));
-    incidents.retain(|it| seen.insert(it.describe(evidence)));
+    incidents.retain(|incident| seen.insert(incident.describe(evidence)));
     incidents.sort_by_key(|it| {
         (
             matches!(it.state.change, Change::NotReady { .. }),
@@ -155,7 +155,8 @@ fn list_findings(
     });
     let mut findings = Vec::new();
     for incident in incidents {
-        let (instance, mut text) = (incident.state.member.clone(), incident.describe(evidence));
+        let instance = incident.state.member.clone();
+        let mut text = incident.describe(evidence);
         let tenths = failed_at.map_or(0, |it| it.saturating_sub(incident.at)) / 100_000;
         if incident.state.is_planned && !matches!(incident.state.change, Change::NotReady { .. }) {
             text += " during or just after a step on it";
@@ -209,7 +210,7 @@ fn describe_refusals(evidence: &Evidence, refusals: &[Refusal], place: &str) -> 
         let client = refusal
             .client
             .as_ref()
-            .map_or("the workstation", |it| evidence.plan.suite_of(it));
+            .map_or("the workstation", |client| evidence.plan.suite_of(client));
         match refusal.count {
             1 => format!("{client} was refused {place} once"),
             count => format!("{client} was refused {place} {count} times"),

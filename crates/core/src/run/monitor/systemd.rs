@@ -150,7 +150,7 @@ fn read_last_end(unit: &str, properties: &Properties<'_>, is_down: bool) -> Opti
 
 fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
     let mut ends: Vec<(u64, UnitEnd)> = Vec::new();
-    // What is known of the next end of each unit.
+    // The journal spreads one end over several records, which are collected here.
     let mut pending: HashMap<String, UnitEnd> = HashMap::new();
     let mut timed = HashSet::new();
     for record in output.lines().filter_map(|line| line.parse::<Value>().ok()) {

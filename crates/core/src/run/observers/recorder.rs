@@ -17,7 +17,7 @@ pub(crate) struct Recorder {
     clock: Clock,
     file: Arc<Timeline>,
     subject: String,
-    /// For the identities of checks.
+    /// Hashes the identities of checks. Its random key keeps a stored hash from betraying a secret.
     pub hasher: RandomState,
     state: Mutex<State>,
 }

@@ -16,7 +16,7 @@ use crate::plan::{Facts, Planner};
 use crate::run::engine::job::Job;
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
-use crate::run::fault::ledger::named;
+use crate::run::fault::entry::describe_fault;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_requested;
 use crate::run::members::ports::access::refresh_forwards;
@@ -201,7 +201,9 @@ impl<'a> Requester<'a> {
         StepReply {
             title: self.mask(&title(node)),
             output: self.mask(&output.text()),
-            in_force: in_force.map(|fault| self.mask(&named(fault))).collect(),
+            in_force: in_force
+                .map(|fault| self.mask(&describe_fault(fault)))
+                .collect(),
             failure: failure.map(|failure| self.mask_failure(&failure)),
             is_invalid: false,
         }

@@ -44,10 +44,8 @@ impl DescribeBlock for Paced {
 #[async_trait]
 impl ExecuteBlock for Paced {
     async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
-        for (step, scope) in cx.steps.iter().zip(cx.scopes) {
-            if let Outcome::Failed(failure) = cx.run.node(step, scope).await {
-                return Err(failure);
-            }
+        for index in 0..cx.steps.len() {
+            cx.run_step(index).await?;
             cx.scope.limit("the pause", sleep(self.rest)).await?;
         }
         Ok(())

@@ -37,13 +37,8 @@ impl DescribeBlock for Sequence {
 #[async_trait]
 impl ExecuteBlock for Sequence {
     async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
-        for (node, inner) in cx.steps.iter().zip(cx.scopes) {
-            if let Outcome::Failed(failure) = cx.run.node(node, inner).await {
-                return Err(failure);
-            }
-            if cx.scope.cancel.is_cancelled() {
-                return Err(Failure::interrupted());
-            }
+        for index in 0..cx.steps.len() {
+            cx.run_step(index).await?;
         }
         Ok(())
     }

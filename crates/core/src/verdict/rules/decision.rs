@@ -17,7 +17,7 @@ use crate::verdict::text::{TRACE, count_of};
 pub(crate) struct Decision {
     /// Without those of the plan, and those that the file accepts.
     pub warnings: Vec<WeakPass>,
-    /// What the user should know, although it fails no gate.
+    /// Remarks for the user, which fail no gate.
     pub notes: Vec<String>,
     pub failure: Option<Failure>,
 }

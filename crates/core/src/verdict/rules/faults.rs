@@ -50,7 +50,7 @@ pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
             .filter(|(fault, _)| is_continuous || !is_requested(plan, fault))
             .filter(|(fault, _)| plan.run_side_by_side(check, fault));
         let contacts = Vec::from_iter(
-            paired.map(|(_, spans)| (spans[0], checks.best_contact(spans, |it| it == *check))),
+            paired.map(|(_, spans)| (spans[0], checks.best_contact(spans, |step| step == *check))),
         );
         if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
             review.warnings.push(warning(check, span, contact));
@@ -59,7 +59,7 @@ pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
     }
     for spans in faults
         .values()
-        .filter(|it| !reported.contains(&&it[0].step))
+        .filter(|spans| !reported.contains(&&spans[0].step))
     {
         checks.review_step(spans, &mut review);
     }
@@ -173,10 +173,10 @@ impl<'a> Checks<'a> {
                 contact => contact,
             };
         }
-        let later = self.not_before(spans).flat_map(|it| {
+        let later = self.not_before(spans).flat_map(|check| {
             spans
                 .iter()
-                .map(move |span| contact_after(plan, &self.measurements, it, span))
+                .map(move |span| contact_after(plan, &self.measurements, check, span))
         });
         Contact::best(later.chain(std::iter::once_with(|| self.best_contact(spans, |_| true))))
     }

@@ -39,7 +39,10 @@ impl FaultSpan {
     }
 
     pub(crate) fn concerns(&self, instance: &str) -> bool {
-        self.groups.iter().flatten().any(|it| it == instance)
+        self.groups
+            .iter()
+            .flatten()
+            .any(|member| member == instance)
     }
 
     /// For a network fault: whether it acts on the link between two instances.
@@ -47,7 +50,7 @@ impl FaultSpan {
         let side = |name| {
             self.groups
                 .iter()
-                .position(|group| group.iter().any(|it| it == name))
+                .position(|group| group.iter().any(|member| member == name))
         };
         a != b
             && match (side(a), side(b)) {

@@ -161,8 +161,8 @@ pub(super) fn explain_warnings(
         (stalled > 0 && (has_missed_fault || (gate && TIMING.contains(&code))))
             .then(|| undecided(&warning.message, stalled))
     };
-    let has_other_reason =
-        !evidence.plan.warnings.is_empty() || warnings.iter().any(|it| explain(it).is_none());
+    let has_other_reason = !evidence.plan.warnings.is_empty()
+        || warnings.iter().any(|warning| explain(warning).is_none());
     if gate && has_other_reason {
         return None;
     }

@@ -9,7 +9,7 @@ pub(super) struct Streak {
 }
 
 impl Streak {
-    pub fn of(passes: u64) -> Self {
+    pub fn from_passes(passes: u64) -> Self {
         Self { passes, time: 0 }
     }
 

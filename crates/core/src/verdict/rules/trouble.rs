@@ -100,7 +100,7 @@ impl Trouble {
 
     /// Whether a streak of answers is clearly longer than those within the trouble.
     fn is_unusual(&self, streak: u64) -> bool {
-        Streak::of(streak).is_steady(Streak::of(1), 2 * self.longest_streak)
+        Streak::from_passes(streak).is_steady(Streak::from_passes(1), 2 * self.longest_streak)
     }
 
     /// Whether a further change explains `next`, as in a rolling restart. It does not explain losses

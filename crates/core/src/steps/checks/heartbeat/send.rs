@@ -150,7 +150,7 @@ async fn asked(
 }
 
 fn name_silencing_step(cx: StepContext<'_>, failure: Failure) -> Failure {
-    match cx.machine().ok().and_then(|it| Some(it.silenced_by()?.stored.step)) {
+    match cx.machine().ok().and_then(|machine| Some(machine.silenced_by()?.stored.step)) {
         Some(step) => failure.hint(format!("`{step}` has taken down the member that sends the requests. Choose another one with `from`.")),
         None => failure,
     }

@@ -20,7 +20,7 @@ pub(crate) struct Incident {
     pub at: u64,
     pub step: Vec<usize>,
     pub state: MemberChange,
-    /// What was acting on the member, and can have caused it.
+    /// The step or fault that was acting on the member, and can have caused it.
     pub cause: Option<Means>,
     pub end: Option<Recovery>,
 }

@@ -2,21 +2,23 @@
 //! so that the next command undoes what a killed one left. The file is the cluster's record, which
 //! also says how its steps ended and whether its members know each other.
 
-use std::borrow::Borrow;
+mod entries;
+#[cfg(test)]
+mod tests;
+
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use jiff::Timestamp;
 
+use self::entries::Entries;
 use super::requested::RequestedFaults;
-use crate::run::fault::entry::{LedgerEntry, ReadFault};
+use crate::run::fault::entry::{LedgerEntry, ReadFault, describe_fault};
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::recorder::Recorder;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, HeldFaults, Site};
-use crate::timeline::Observed;
-use crate::timeline::members::Means;
 pub(in crate::run) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
@@ -31,9 +33,7 @@ pub(crate) struct Ledger {
     /// The number of its steps in the archive. `None` if the next write must be of the whole record.
     archived: Mutex<Option<usize>>,
     /// The faults of `record`.
-    entries: Mutex<Vec<LedgerEntry>>,
-    read_fault: ReadFault,
-    recorder: Option<Arc<Recorder>>,
+    entries: Entries,
     /// The faults of this run, in the order in which they were set.
     begun: Mutex<Vec<Begun>>,
     /// Numbers of the faults that are being undone.
@@ -58,17 +58,6 @@ impl Drop for Undoing<'_> {
     }
 }
 
-/// A fault and its members, for messages.
-pub(crate) fn named(broken: &Broken) -> String {
-    format!("`{}` on {}", broken.step, broken.members())
-}
-
-/// What is still in force, in a sentence; none where nothing is.
-pub(crate) fn left(broken: &[impl Borrow<Broken>]) -> Option<String> {
-    let all: Vec<String> = broken.iter().map(|fault| named(fault.borrow())).collect();
-    (!all.is_empty()).then(|| format!("Still in force: {}.", all.join("; ")))
-}
-
 impl Ledger {
     /// That of `cluster` in directory `kitchen` (`.kitchen`), for run `run`. `anew`: all members are
     /// destroyed first, so that a file that cannot be read says nothing that matters.
@@ -89,9 +78,7 @@ impl Ledger {
             place: cluster.map(|name| (kitchen.into(), name.into())),
             run: run.into(),
             clock,
-            entries: Mutex::new(record.broken.iter().cloned().map(read_fault).collect()),
-            read_fault,
-            recorder: None,
+            entries: Entries::new(&record.broken, read_fault),
             archived: Mutex::default(),
             record: Mutex::new(record),
             begun: Mutex::default(),
@@ -110,11 +97,11 @@ impl Ledger {
         let mut record = locked(&self.record);
         let before = record.broken.len();
         change(&mut record);
-        self.update_entries(&record.broken);
+        self.entries.update(&record.broken);
         if record.broken.len() != before {
             locked(&self.timeline).push((
                 self.clock.now(),
-                record.broken.iter().take(8).map(named).collect(),
+                record.broken.iter().take(8).map(describe_fault).collect(),
             ));
         }
         record.run.clone_from(&self.run);
@@ -136,40 +123,8 @@ impl Ledger {
 
     /// Tells the timeline for how long each fault is in the ledger.
     pub fn with_recorder(mut self, recorder: Arc<Recorder>) -> Self {
-        self.recorder = Some(recorder);
-        for entry in self.broken() {
-            self.record_action(&entry, true);
-        }
+        self.entries.set_recorder(recorder);
         self
-    }
-
-    fn update_entries(&self, stored: &[Broken]) {
-        let mut entries = locked(&self.entries);
-        let mut former = std::mem::take(&mut *entries);
-        for broken in stored {
-            if let Some(index) = former.iter().position(|entry| entry.stored == *broken) {
-                entries.push(former.remove(index));
-            } else {
-                let entry = (self.read_fault)(broken.clone());
-                self.record_action(&entry, true);
-                entries.push(entry);
-            }
-        }
-        for entry in &former {
-            self.record_action(entry, false);
-        }
-    }
-
-    fn record_action(&self, entry: &LedgerEntry, has_begun: bool) {
-        let members = entry.groups.concat();
-        let means = Means::Fault(entry.fault.harm());
-        match &self.recorder {
-            Some(recorder) if has_begun => {
-                recorder.record(&[], Observed::ActionBegan { members, means });
-            }
-            Some(recorder) => recorder.record(&[], Observed::ActionEnded { members, means }),
-            None => {}
-        }
     }
 
     /// The seed for a random choice: `own`, or if the run `resumes`, that of the run before.
@@ -208,7 +163,7 @@ impl Ledger {
             record.broken.push(broken.clone());
         })?;
         self.begins(step);
-        Ok((self.read_fault)(broken))
+        Ok((self.entries.read_fault)(broken))
     }
 
     /// The fault `id` has turned out to break something else.
@@ -230,7 +185,7 @@ impl Ledger {
 
     /// What is broken, also what is being undone.
     pub fn broken(&self) -> Vec<LedgerEntry> {
-        locked(&self.entries).clone()
+        self.entries.list()
     }
 
     /// Keeps the faults that an earlier `kitchen step` has left in force.
@@ -408,176 +363,12 @@ impl Ledger {
         let mut record = locked(&self.record);
         let mut broken = std::mem::take(&mut *record).broken;
         broken.retain(Broken::outlives_members);
-        self.update_entries(&broken);
+        self.entries.update(&broken);
         *locked(&self.archived) = None;
         if broken.is_empty() {
             return ClusterRecord::remove(kitchen, cluster);
         }
         record.broken = broken;
         record.write(kitchen, cluster)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::slice::from_ref;
-
-    use super::*;
-    use crate::compat::stored::read_fault;
-
-    fn open(kitchen: &Path) -> Ledger {
-        Ledger::open(
-            kitchen,
-            Some("shop"),
-            "run",
-            false,
-            Clock::start(),
-            read_fault,
-        )
-        .unwrap()
-    }
-
-    fn on_disk(kitchen: &Path) -> ClusterRecord {
-        ClusterRecord::read(kitchen, "shop").unwrap()
-    }
-
-    fn names(groups: &[&[&str]]) -> Vec<Vec<String>> {
-        let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();
-        groups.iter().map(group).collect()
-    }
-
-    #[test]
-    fn a_fault_is_on_disk_from_before_it_is_set_until_it_is_undone() {
-        let kitchen = tempfile::tempdir().unwrap();
-        let ledger = open(kitchen.path());
-        let off = ledger.note("stop web", Damage::Off, names(&[&["web"]]));
-        let cut = ledger.note(
-            "partition web | db",
-            Damage::Cut,
-            names(&[&["web"], &["db"]]),
-        );
-        let (off, cut) = (off.unwrap(), cut.unwrap());
-        assert_ne!(off.id, cut.id);
-        assert_eq!(
-            on_disk(kitchen.path()).broken,
-            [off.stored.clone(), cut.stored.clone()]
-        );
-        let begun: Vec<String> = ledger.begun().into_iter().map(|it| it.what).collect();
-        assert_eq!(begun, ["stop web", "partition web | db"]);
-        let undoing = ledger.undoing(&[cut.id]);
-        assert!(matches!(&ledger.in_force()[..], [only] if only.stored == off.stored));
-        assert_eq!(
-            on_disk(kitchen.path()).broken.len(),
-            2,
-            "it is not undone yet"
-        );
-        drop(undoing);
-        assert_eq!(ledger.in_force().len(), 2, "it could not be undone");
-        ledger.strike_off(&[cut.id]).unwrap();
-        assert_eq!(on_disk(kitchen.path()).broken, from_ref(&off.stored));
-        // The next command finds it.
-        assert_eq!(
-            open(kitchen.path()).silenced("web").unwrap().stored,
-            off.stored
-        );
-        assert!(ledger.silenced("db").is_none());
-    }
-
-    #[test]
-    fn what_was_between_a_destroyed_instance_and_others_is_broken_no_more() {
-        let kitchen = tempfile::tempdir().unwrap();
-        let ledger = open(kitchen.path());
-        ledger
-            .note("cut", Damage::Cut, names(&[&["web"], &["db", "lb"]]))
-            .unwrap();
-        ledger.strike_off_instance("db").unwrap();
-        assert_eq!(ledger.broken()[0].groups, names(&[&["web"], &["lb"]]));
-        ledger.strike_off_instance("web").unwrap();
-        assert_eq!(on_disk(kitchen.path()).broken, []);
-    }
-
-    #[test]
-    fn steps_are_kept_by_number_and_forgotten_where_a_test_begins_anew() {
-        let ended = |number, passed| Ended {
-            inputs: String::new(),
-            number,
-            title: format!("step {number}"),
-            passed,
-            error: None,
-        };
-        let kitchen = tempfile::tempdir().unwrap();
-        let ledger = open(kitchen.path());
-        for (number, passed) in [(1, true), (2, false), (3, true), (2, true)] {
-            ledger.step_ended(ended(number, passed)).unwrap();
-        }
-        let steps = [ended(1, true), ended(3, true), ended(2, true)];
-        assert_eq!(on_disk(kitchen.path()).steps, steps);
-        open(kitchen.path()).begin_with(Some(3)).unwrap();
-        let before = [ended(1, true), ended(2, true)];
-        assert_eq!(on_disk(kitchen.path()).steps, before);
-    }
-
-    #[test]
-    fn an_instance_without_a_cluster_has_no_file() {
-        let kitchen = tempfile::tempdir().unwrap();
-        let ledger = Ledger::open(
-            kitchen.path(),
-            None,
-            "run",
-            false,
-            Clock::start(),
-            read_fault,
-        )
-        .unwrap();
-        ledger.set_all_heard(true).unwrap();
-        ledger.remove().unwrap();
-        assert!(!ledger.all_heard());
-        assert_eq!(std::fs::read_dir(kitchen.path()).unwrap().count(), 0);
-    }
-
-    #[test]
-    fn a_file_that_cannot_be_read_stops_all_but_a_new_beginning() {
-        let kitchen = tempfile::tempdir().unwrap();
-        std::fs::create_dir(kitchen.path().join("clusters")).unwrap();
-        std::fs::write(kitchen.path().join("clusters/shop.yml"), "broken: [").unwrap();
-        let open = |anew| {
-            Ledger::open(
-                kitchen.path(),
-                Some("shop"),
-                "run",
-                anew,
-                crate::run::observers::clock::Clock::start(),
-                read_fault,
-            )
-        };
-        assert!(open(false).is_err());
-        assert!(open(true).unwrap().broken().is_empty());
-    }
-
-    #[test]
-    fn faults_between_many_steps_rewrite_only_a_short_record() {
-        let kitchen = tempfile::tempdir().unwrap();
-        let ledger = open(kitchen.path());
-        for number in 1..=330 {
-            let ended = Ended {
-                number,
-                title: "verify".into(),
-                passed: true,
-                inputs: String::new(),
-                error: None,
-            };
-            ledger.step_ended(ended).unwrap();
-            if number % 20 == 0 {
-                ledger.set_all_heard(true).unwrap();
-            }
-        }
-        let text = std::fs::read_to_string(kitchen.path().join("clusters/shop.yml")).unwrap();
-        assert!(text.lines().count() < 120, "{text}");
-        assert_eq!(ledger.steps().len(), 330);
-        assert_eq!(on_disk(kitchen.path()).steps, ledger.steps());
-        let resumed = open(kitchen.path());
-        resumed.begin_with(Some(151)).unwrap();
-        resumed.set_all_heard(false).unwrap();
-        assert_eq!(on_disk(kitchen.path()).steps, ledger.steps()[..150]);
     }
 }
