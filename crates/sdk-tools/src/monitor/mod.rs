@@ -13,9 +13,9 @@ mod sockets;
 mod stack;
 mod table;
 
+#[cfg(target_os = "linux")]
 pub use local::{LocalStack, Sockets, open_sockets, open_sockets_of};
 pub use probe::Probe;
 pub use stack::Stack;
-#[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub use table::FIRST_EPHEMERAL_PORT;
