@@ -132,6 +132,7 @@ install_requirement() {
     docker) images+=(busybox) ;;
     docker-debian) images+=(debian) ;;
     docker-*) images+=("debian-${1#docker-}") ;;
+    service-*) images+=("$1") ;;
     openstack) images+=(debian-ssh debian-openstack) ;;
     corpus) [ -n "${BANQUET_CORPUS:-}" ] || BANQUET_SKIP+=,$1 ;;
     compose-corpus) [ -n "${BANQUET_COMPOSE_CORPUS:-}" ] || BANQUET_SKIP+=,$1 ;;

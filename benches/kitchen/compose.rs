@@ -24,7 +24,7 @@ const WITH_DATA: &str = r#"
 "#;
 
 pub fn measure(table: &mut Table, runs: usize) {
-    let images = check_images(&["debian-redis", "debian-haproxy"]);
+    let images = check_images(&["service-redis", "debian-haproxy"]);
     let compose = match images.and_then(|()| compose_command()) {
         Ok(compose) => compose,
         Err(reason) => return println!("Compose is not measured: {reason}"),

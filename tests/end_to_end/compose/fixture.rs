@@ -7,7 +7,7 @@ const FIXTURE: &str = "fixtures/compose";
 
 fn require_tools() {
     require("compose");
-    require("docker-redis");
+    require("service-redis");
     require("docker-haproxy");
 }
 
@@ -20,7 +20,7 @@ fn assert_passes(project: &Project) {
 }
 
 #[test]
-#[ignore = "needs curl, compose, docker-redis, docker-haproxy"]
+#[ignore = "needs curl, compose, service-redis, docker-haproxy"]
 fn passes_the_gate() {
     require_tools();
     require("curl");
@@ -28,7 +28,7 @@ fn passes_the_gate() {
 }
 
 #[test]
-#[ignore = "needs curl, compose, docker-redis, docker-haproxy, root"]
+#[ignore = "needs curl, compose, service-redis, docker-haproxy, root"]
 fn passes_the_gate_without_a_route() {
     require_tools();
     require("curl");
@@ -37,7 +37,7 @@ fn passes_the_gate_without_a_route() {
 }
 
 #[test]
-#[ignore = "needs compose, docker-redis, docker-haproxy"]
+#[ignore = "needs compose, service-redis, docker-haproxy"]
 fn fails_without_a_second_replica() {
     require_tools();
     let project = Project::copy_of(FIXTURE);
@@ -53,7 +53,7 @@ fn fails_without_a_second_replica() {
 }
 
 #[test]
-#[ignore = "needs compose, docker-redis, docker-haproxy"]
+#[ignore = "needs compose, service-redis, docker-haproxy"]
 fn file_from_init_passes_at_once() {
     require_tools();
     let project = Project::copy_of(FIXTURE);

@@ -4,10 +4,10 @@ use super::{assert_nothing_is_left, with_steps};
 use crate::support::{ask_docker, require};
 
 #[test]
-#[ignore = "needs compose, docker-redis"]
+#[ignore = "needs compose, service-redis"]
 fn one_replica_is_recreated_and_keeps_its_volumes() {
     require("compose");
-    require("docker-redis");
+    require("service-redis");
     let services = "
 services:
   db: {<<: *idle, scale: 2, hostname: 'v${VERSION:-1}', volumes: ['data:/named', /anonymous]}
@@ -18,7 +18,7 @@ volumes: {data: }";
         {step: converge db-1, environment: {VERSION: 2, PRICE: 5 $US}}
         {step: exec db-1, command: 'ls /named/a /anonymous/b && test ! -e /own && echo "$(hostname) $PRICE"', expect: {contains: v2 5 $US}}
         {step: exec db-2, command: hostname, expect: {contains: v1}}
-        {step: converge db-1, image: 'banquet/debian-redis:1'}
+        {step: converge db-1, image: 'banquet/service-redis:1'}
         {step: exec db-1, command: ls /anonymous/b /usr/bin/redis-cli}"#;
     let project = with_steps(services, steps);
     project.kitchen("test --gate --destroy=never").succeeds();

@@ -94,6 +94,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
         "metal" => crate::stand_ins::lab::check(),
         "openstack" => check_images(&["debian-openstack"]),
+        image if image.starts_with("service-") => check_images(&[image]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.
         image if image.starts_with("docker-") => {
             check_images(&[&image.replace("docker", "debian")])
