@@ -93,6 +93,14 @@ impl Session {
         // The matrix asks plugins, and their answers are kept in `.kitchen`.
         let found_empty = (!project.kitchen().exists()).then(Instant::now);
         let mut matrix = matrix.map_or_else(|| Matrix::build(&configuration, &registry), Ok)?;
+        for instance in &matrix.instances {
+            secrets.add_public_names(
+                [&instance.suite, &instance.platform]
+                    .into_iter()
+                    .chain(&instance.roles),
+            );
+        }
+        secrets.add_public_names(matrix.clusters.iter().map(|cluster| &cluster.multisuite));
         if let Some(original) = project.copied_from() {
             let done = match project.disown() {
                 Ok(()) => "they were moved to .kitchen/copied".into(),

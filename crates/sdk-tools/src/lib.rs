@@ -12,6 +12,9 @@ pub mod cloud;
 #[doc(hidden)]
 pub mod compose;
 pub mod container;
+// Shared by the built-in crates, and not meant for other plugins.
+#[doc(hidden)]
+pub mod dotenv;
 pub mod encoding;
 pub mod escapes;
 pub mod files;

@@ -71,6 +71,8 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     mounts: Either(&[Word("private"), Word("shared")]), default "shared";
     /// The paths, volumes and networks that stay shared, as the Compose file names them.
     shared: NAMES;
+    /// The paths and volumes whose private copies start empty.
+    empty: NAMES;
     /// With `publish`, the host ports of the file lead to the cluster, on loopback.
     ports: Either(&[Word("publish"), Word("none")]), default "none";
     /// With `keep`, restart policies stay on, and only an exit that no policy undoes fails the test.

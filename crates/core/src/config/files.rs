@@ -196,7 +196,10 @@ fn undecodable(path: &Path, root: &Path, invalid: InvalidText) -> Problem {
 }
 
 fn init_option(root: &Path) -> &'static str {
-    if banquet_sdk_tools::compose::Project::default_files(root).is_empty() {
+    if banquet_sdk_tools::compose::Project::default()
+        .find_files(root)
+        .is_empty()
+    {
         "--cluster"
     } else {
         "--compose"

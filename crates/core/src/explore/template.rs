@@ -67,9 +67,16 @@ impl Template {
             let value = files.environment.variable(name).filter(|it| !it.is_empty());
             json!(value.map(|it| Vec::from_iter(it.split(separator).map(String::from))))
         };
-        keys["files"] = list("COMPOSE_FILE", if cfg!(windows) { ';' } else { ':' });
+        let variables = files.environment.variables.clone();
+        let found = Project {
+            environment: variables.into_iter().collect(),
+            ..Project::default()
+        }
+        .find_files(&files.root);
+        // A reproducer must not depend on a variable of the shell.
+        keys["files"] = json!(files.environment.variable("COMPOSE_FILE").and(Some(&found)));
         keys["profiles"] = list("COMPOSE_PROFILES", ',');
-        if keys["files"].is_null() && Project::default_files(&files.root).is_empty() {
+        if found.is_empty() {
             return Err(Problem::error("there is no cluster to explore")
                 .help("Run it beside a compose.yaml, or beside a kitchen.yml that has `multisuites` or `compose`."));
         }

@@ -1,25 +1,22 @@
 //! Keeps the outline of a project in `.kitchen/compose`, so that commands such as `list` start no
 //! process while its files and variables stay the same.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use banquet_sdk::{Error, ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::inputs::{Inputs, find_inputs};
 use super::outline::Outline;
 use super::program::Program;
 use super::project::Project;
 use crate::encoding::hex;
 use crate::files::locate;
-use crate::{private, text};
+use crate::private;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 3;
-/// Limits of the search for inputs. Beyond them nothing is cached.
-const LARGEST_FILE: u64 = 8 << 20;
-const MOST_FILES: usize = 500;
+const FORMAT: u32 = 4;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {
@@ -77,11 +74,13 @@ fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
 
 /// The names in the `environment` of `project` that occur in none of its files.
 pub fn unused_variables<'a>(project: &'a Project, root: &Path) -> Vec<&'a str> {
-    let Some((contents, _)) = find_inputs(project, root, &|name| std::env::var(name).ok()) else {
+    let inputs = find_inputs(project, root, &|name| std::env::var(name).ok());
+    if !inputs.is_complete {
         return Vec::new();
-    };
+    }
     let is_used = |name: &str| {
-        let mut words = contents
+        let mut words = inputs
+            .contents
             .values()
             .flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '_'));
         ["COMPOSE_", "DOCKER_", "BUILDKIT_"]
@@ -102,7 +101,14 @@ fn hash_inputs(
     root: &Path,
     variable: &dyn Fn(&str) -> Option<String>,
 ) -> Option<String> {
-    let (contents, names) = find_inputs(project, root, variable)?;
+    let Inputs {
+        contents,
+        variable_names: names,
+        is_complete,
+    } = find_inputs(project, root, variable);
+    if !is_complete {
+        return None;
+    }
     let variables: Vec<_> = names.iter().map(|name| (name, variable(name))).collect();
     let contents: Vec<_> = contents
         .iter()
@@ -117,92 +123,6 @@ fn hash_inputs(
     )))
 }
 
-/// The contents of all files, and the names of all variables, that Compose may read for `project`. It
-/// does not parse the files: each word that names a YAML or env file counts, and so does each word that
-/// names a variable. None if that is not enough to know the inputs.
-fn find_inputs(
-    project: &Project,
-    root: &Path,
-    variable: &dyn Fn(&str) -> Option<String>,
-) -> Option<(BTreeMap<PathBuf, String>, BTreeSet<String>)> {
-    let directory = project.directory(root);
-    let named = project.files.iter().chain(&project.env_file);
-    let mut pending: Vec<PathBuf> = named.map(|file| locate(file, root)).collect();
-    pending.push(directory.join(".env"));
-    let mut contents = BTreeMap::new();
-    let mut names = BTreeSet::from(
-        [
-            "COMPOSE_PROFILES",
-            "COMPOSE_ENV_FILES",
-            "COMPOSE_PROJECT_NAME",
-            "HOME",
-        ]
-        .map(String::from),
-    );
-    // Variables can name files, as in `include: ["${PART}"]`.
-    let mut values: Vec<String> = project.environment.values().cloned().collect();
-    while let Some(file) = pending.pop() {
-        let file = file.canonicalize().ok().filter(|it| it.is_file());
-        let Some(file) = file.filter(|it| !contents.contains_key(it)) else {
-            continue;
-        };
-        let content = text::read(&file, LARGEST_FILE).ok()?;
-        if contents.len() == MOST_FILES || has_computed_include(&content) {
-            return None;
-        }
-        for name in variable_names(&content) {
-            if names.insert(name.to_owned()) {
-                values.extend(variable(name));
-            }
-        }
-        let parent = file.parent()?;
-        let texts = std::iter::once(&content).chain(&values);
-        for word in texts.flat_map(|text| file_names(text)) {
-            pending.extend([parent.join(word), directory.join(word)]);
-        }
-        pending.push(parent.join(".env"));
-        values.clear();
-        contents.insert(file, content);
-    }
-    Some((contents, names))
-}
-
-/// Whether a file that is included or extended has a variable in its path, or is remote.
-fn has_computed_include(content: &str) -> bool {
-    let mut is_in_include = false;
-    content.lines().any(|line| {
-        if line.starts_with(|it: char| it.is_alphabetic()) {
-            is_in_include = line.starts_with("include:");
-        }
-        let names_file = is_in_include || line.trim_start().starts_with("file:");
-        names_file && (line.contains('$') || line.contains("://") || line.contains("git@"))
-    })
-}
-
-fn variable_names(content: &str) -> impl Iterator<Item = &str> {
-    content.split('$').skip(1).filter_map(|rest| {
-        let rest = rest.trim_start_matches('{');
-        let name = rest
-            .split(|it: char| !it.is_ascii_alphanumeric() && it != '_')
-            .next();
-        name.filter(|name| !name.is_empty())
-    })
-}
-
-/// Quoted texts and whole values count too, because a path can contain blanks.
-fn file_names(content: &str) -> impl Iterator<Item = &str> {
-    let words = content.split(|it: char| it.is_whitespace() || "\"'[]{},:=".contains(it));
-    let phrases = content.split(|it: char| "\n\"'[]{},:=".contains(it));
-    let phrases = phrases.map(|it| it.trim().trim_start_matches("- "));
-    words.chain(phrases).filter(|word| {
-        let name = word.rsplit('/').next().unwrap_or(word);
-        name.contains("env")
-            || [".yml", ".yaml", ".json"]
-                .iter()
-                .any(|it| name.ends_with(it))
-    })
-}
-
 fn hash(value: &impl Serialize) -> String {
     hex(&Sha256::digest(
         serde_json::to_vec(value).unwrap_or_default(),
@@ -211,6 +131,8 @@ fn hash(value: &impl Serialize) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     fn project() -> Project {
@@ -257,13 +179,5 @@ mod tests {
         for name in ["COUNT", "TAG", "COMPOSE_PROFILES"] {
             assert_ne!(with(name), with(""), "{name}");
         }
-    }
-
-    #[test]
-    fn include_with_a_variable_is_never_cached() {
-        assert!(has_computed_include("include:\n  - db-${KIND}.yml\n"));
-        assert!(!has_computed_include(
-            "include: [db.yml]\nservices:\n  a: {image: $I}\n"
-        ));
     }
 }

@@ -11,6 +11,9 @@ pub struct CopyOptions {
     pub has_private_mounts: bool,
     /// The paths, volumes and networks that stay shared.
     pub shared: Vec<String>,
+    /// The paths and volumes whose copies start empty.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub empty: Vec<String>,
     /// Whether host ports lead to the cluster, as `ports: publish` asks.
     pub publishes_ports: bool,
     /// Whether restart policies stay on, as `restart: keep` asks.

@@ -3,6 +3,9 @@
 
 mod cache;
 mod copy;
+mod discovery;
+mod host_access;
+mod inputs;
 mod model;
 mod outline;
 mod ports;
@@ -12,7 +15,10 @@ mod storage;
 
 pub use cache::{read_outline, unused_variables};
 pub use copy::CopyOptions;
-pub use outline::{Lifetime, Outline, Service};
+pub use discovery::read_env_file;
+pub use inputs::list_assignments;
+pub use model::find_service_of_container;
+pub use outline::{Dependency, Lifetime, Outline, Service};
 pub use ports::Port;
 pub use program::Program;
 pub use project::Project;

@@ -8,6 +8,7 @@ use banquet_sdk::{Error, ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::host_access::{find_engine_sockets, find_host_names};
 use super::model::entries;
 use super::ports::{Port, read_ports};
 use super::storage::{Storage, read_writable_storage};
@@ -87,6 +88,26 @@ pub struct Service {
     #[doc(hidden)]
     #[serde(default)]
     pub writable_storage: Vec<Storage>,
+    /// The paths of the host that give it the engine's socket.
+    #[serde(default)]
+    pub engine_sockets: Vec<String>,
+    /// The names of the host under which it may use a host port of the project.
+    #[serde(default)]
+    pub host_names: Vec<String>,
+    /// Its `depends_on`.
+    #[serde(default)]
+    pub dependencies: Vec<Dependency>,
+}
+
+/// An entry of `depends_on`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Dependency {
+    /// The name of the service that comes first.
+    pub service: String,
+    /// Whether it must be healthy, and not only started.
+    pub needs_health: bool,
+    /// Whether `compose restart` of that service also restarts this one.
+    pub shares_restarts: bool,
 }
 
 impl Outline {
@@ -199,8 +220,21 @@ impl Service {
             ports: read_ports(service),
             same_program_as: String::new(),
             writable_storage: read_writable_storage(service, model),
+            engine_sockets: find_engine_sockets(service),
+            host_names: find_host_names(service, model),
+            dependencies: read_dependencies(service),
         })
     }
+}
+
+fn read_dependencies(service: &Value) -> Vec<Dependency> {
+    entries(&service["depends_on"])
+        .map(|(name, keys)| Dependency {
+            service: name.clone(),
+            needs_health: keys["condition"] == "service_healthy",
+            shares_restarts: keys["restart"] == true,
+        })
+        .collect()
 }
 
 fn describe_program(name: &str, service: &Value) -> String {

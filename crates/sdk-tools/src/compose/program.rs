@@ -1,5 +1,6 @@
 //! Finds and calls Compose.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
@@ -8,10 +9,12 @@ use banquet_sdk::{Error, ErrorKind, Result};
 use serde_json::Value;
 use tokio::process::Command;
 
+use super::inputs::{find_only_value, list_assignments};
+use super::model::entries;
 use super::project::Project;
 use crate::files::locate;
-use crate::process;
 use crate::tool::on_path;
+use crate::{Gather, Secrets, process};
 
 /// Time limit of a call that needs no engine. `include` may fetch a repository.
 const LIMIT: Duration = Duration::from_secs(120);
@@ -23,6 +26,7 @@ const INSTALL: &str =
 pub struct Program {
     path: PathBuf,
     arguments: &'static [&'static str],
+    version: String,
 }
 
 impl Program {
@@ -31,19 +35,23 @@ impl Program {
         let candidates = [("docker", &["compose"][..]), ("docker-compose", &[])];
         let ask = |(name, arguments)| async move {
             let path = on_path(name)?;
-            let program = Self { path, arguments };
+            let mut program = Self {
+                path,
+                arguments,
+                version: String::new(),
+            };
             let mut command = program.command();
             command.args(["version", "--short"]);
             let output = capture(command).await.ok()?;
-            let version = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-            output.status.success().then_some((program, version))
+            program.version = String::from_utf8_lossy(&output.stdout).trim().into();
+            output.status.success().then_some(program)
         };
         let mut message = "Docker Compose is not installed".to_owned();
         for candidate in candidates {
             match ask(candidate).await {
-                Some((program, version)) if !is_too_old(&version) => return Ok(program),
-                Some((program, version)) => {
-                    let path = program.path.display();
+                Some(program) if !is_too_old(&program.version) => return Ok(program),
+                Some(Self { path, version, .. }) => {
+                    let path = path.display();
                     message = format!("Docker Compose {version} ({path}) is too old");
                 }
                 None => {}
@@ -58,33 +66,91 @@ impl Program {
         command
     }
 
-    /// A call with the directory and the variables of `project`, but without its files.
-    pub fn command_for(&self, project: &Project, root: &Path) -> Command {
+    /// Whether it knows the key `subpath` of a volume.
+    pub fn supports_subpaths(&self) -> bool {
+        !is_older(&self.version, [2, 26])
+    }
+
+    fn command_in(&self, project: &Project, root: &Path) -> Command {
         let mut command = self.command();
         // Files use `${PWD}`, which is another directory after `kitchen -C`.
         command
             .current_dir(root)
             .env("PWD", root)
             .envs(&project.environment);
-        command.args(["--ansi", "never", "--project-directory"]);
-        command.arg(project.directory(root));
+        command.args(["--ansi", "never"]);
+        command
+    }
+
+    /// A call with the directory and the variables of `project`, but without its files.
+    pub fn command_for(&self, project: &Project, root: &Path) -> Command {
+        let mut command = self.command_in(project, root);
+        command
+            .arg("--project-directory")
+            .arg(project.directory(root));
+        for file in project.list_env_files(root) {
+            command.arg("--env-file").arg(file);
+        }
+        command
+    }
+
+    /// A call for the user's own files.
+    pub fn command_with_files(&self, project: &Project, root: &Path) -> Command {
+        let mut command = self.command_in(project, root);
         for file in &project.env_file {
             command.arg("--env-file").arg(locate(file, root));
         }
+        // With `--file`, Compose ignores the `.env` of its working directory.
+        let directory = project.directory(root);
+        if directory == root || !project.is_default(root) {
+            command.arg("--project-directory").arg(directory);
+            for file in &project.files {
+                command.arg("--file").arg(locate(file, root));
+            }
+        }
+        for profile in &project.profiles {
+            command.arg(format!("--profile={profile}"));
+        }
         command
+    }
+
+    /// The values of those `secrets` of `model` that come from variables of included files, by their keys.
+    ///
+    /// Compose prints them only without interpolation. If that fails, a variable counts if all files agree
+    /// on its value.
+    pub async fn read_secrets(
+        &self,
+        project: &Project,
+        root: &Path,
+        model: &Value,
+    ) -> Result<BTreeMap<String, String>> {
+        let wanted: Vec<(&String, &str)> = entries(&model["secrets"])
+            .filter_map(|(key, secret)| Some((key, secret["environment"].as_str()?)))
+            .collect();
+        if wanted.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let mut command = self.command_with_files(project, root);
+        command.args(["config", "--no-interpolate", "--format", "json"]);
+        let output = capture(command).await?;
+        let printed: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let values = wanted.into_iter().filter_map(|(key, variable)| {
+            let secret = &printed["secrets"][key];
+            let value = match secret["x-#value"].as_str() {
+                Some(value) => value.to_owned(),
+                None if secret["environment"] == variable => return None,
+                None => find_only_value(project, root, variable)?,
+            };
+            Some((key.clone(), value))
+        });
+        Ok(values.collect())
     }
 
     /// The model of `project` with everything resolved, and Compose's warnings. In the model, each
     /// `$` is written `$$`, so Compose can read it again. It can contain secrets.
     pub async fn resolve(&self, project: &Project, root: &Path) -> Result<(Value, Vec<String>)> {
         let print = |format: &str| {
-            let mut command = self.command_for(project, root);
-            for file in &project.files {
-                command.arg("--file").arg(locate(file, root));
-            }
-            for profile in &project.profiles {
-                command.arg(format!("--profile={profile}"));
-            }
+            let mut command = self.command_with_files(project, root);
             command.args(["config", "--format", format]);
             capture(command)
         };
@@ -99,7 +165,8 @@ impl Program {
             Error::new(ErrorKind::Config, message)
         };
         if !output.status.success() {
-            return Err(refusal(errors.join("\n")).with_hints(warnings));
+            let reason = mask_assignments(project, root, &errors.join("\n"));
+            return Err(refusal(reason).with_hints(warnings));
         }
         let model = super::model::combine(&json.stdout, &yaml.stdout);
         let model = model.ok_or_else(|| refusal("it printed neither JSON nor YAML".into()))?;
@@ -107,12 +174,26 @@ impl Program {
     }
 }
 
-/// A build from source calls itself `dev`, and is not old.
 fn is_too_old(version: &str) -> bool {
-    let major = version.trim_start_matches('v').split('.').next();
-    major
-        .and_then(|it| it.parse::<u32>().ok())
-        .is_some_and(|major| major < 2)
+    is_older(version, [2, 0])
+}
+
+/// A build from source calls itself `dev`, and is not old.
+fn is_older(version: &str, limit: [u32; 2]) -> bool {
+    let parts = version.trim_start_matches('v').split('.');
+    let mut numbers = parts.map_while(|part| part.parse().ok());
+    numbers
+        .next()
+        .is_some_and(|major| [major, numbers.next().unwrap_or(0)] < limit)
+}
+
+/// Compose quotes the value or the line that it cannot read.
+fn mask_assignments(project: &Project, root: &Path, text: &str) -> String {
+    let mut found = Gather::default();
+    for (name, value) in list_assignments(project, root) {
+        found.variable(&name, value.trim_start_matches(['"', '\'']));
+    }
+    Secrets::of(found).mask(text).into_owned()
 }
 
 /// The message of a line such as `time="…" level=warning msg="…"`.

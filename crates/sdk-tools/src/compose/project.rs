@@ -40,7 +40,7 @@ pub struct Project {
 }
 
 impl Project {
-    /// The files that Compose reads in `root` if none is named.
+    /// The files in `root` that have one of the usual names.
     pub fn default_files(root: &Path) -> Vec<String> {
         let find = |names: [&'static str; 4]| names.into_iter().find(|it| root.join(it).is_file());
         let Some(main) = find(DEFAULT_FILES) else {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::model::items;
+use super::model::{find_service_of_container, items};
 
 /// The source of a mount. `key` is the name of a volume in the Compose file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -64,9 +64,7 @@ impl Storage {
 
 pub(super) fn read_writable_storage(service: &Value, model: &Value) -> Vec<Storage> {
     let mounts = items(&service["volumes"]).filter(|it| it["read_only"] != true);
-    let is_own = |name: &str| {
-        super::model::entries(&model["services"]).any(|(_, it)| it["container_name"] == name)
-    };
+    let is_own = |name: &str| find_service_of_container(model, name).is_some();
     let containers = items(&service["volumes_from"])
         .filter_map(|it| {
             Some(

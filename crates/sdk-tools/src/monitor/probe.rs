@@ -60,6 +60,11 @@ impl Probe {
         reading.addresses.extend(addresses);
     }
 
+    /// Unlike the other calls, it installs nothing.
+    pub async fn list_listeners(&self) -> std::io::Result<banquet_sdk::monitor::Listeners> {
+        sockets::list_listeners(&*self.stack).await
+    }
+
     /// Reads the counters. If they are missing, installs them and begins a new epoch.
     pub async fn count(&mut self) -> Result<Traffic, String> {
         if let Some(reason) = &self.refusal {

@@ -11,6 +11,7 @@ use crate::encoding::percent_decode;
 
 /// Keys whose values name users.
 const USERS: [&str; 2] = ["user", "username"];
+const REDIS_OPTIONS: [&str; 2] = ["requirepass", "masterauth"];
 /// What a line may begin with before its key.
 const OPENING: [char; 5] = [' ', '\t', '-', '{', ','];
 
@@ -377,7 +378,7 @@ fn assignments(text: &str) -> impl Iterator<Item = &str> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     let is_sure = |name: &str| {
         let short = matches!(names::says(name), Says::UnlessPath) && name.contains('_');
-        short || names::says(name) == Says::Secret
+        short || names::says(name) == Says::Secret || REDIS_OPTIONS.contains(&name)
     };
     let assigned = text.match_indices('=').filter_map(move |(at, _)| {
         let name = text[..at].rsplit(|c: char| !is_name(c)).next()?;

@@ -1,6 +1,7 @@
 //! The search for all forms of all values at once.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use aho_corasick::{AhoCorasick, MatchKind};
@@ -39,6 +40,8 @@ pub(super) struct Matcher {
     patterns: Vec<(String, Around)>,
     /// Bytes of the longest text.
     longest: usize,
+    /// The public names that contain a pattern, each with the offset of that pattern.
+    public_names: Vec<(String, usize)>,
 }
 
 impl Matcher {
@@ -63,7 +66,29 @@ impl Matcher {
             search,
             longest: longest.unwrap_or(0),
             patterns,
+            public_names: Vec::new(),
         }
+    }
+
+    pub fn with_public_names(mut self, names: &BTreeSet<String>) -> Self {
+        if let Some((_, search)) = &self.search {
+            for name in names {
+                let matches = search.find_overlapping_iter(name);
+                self.public_names
+                    .extend(matches.map(|found| (name.clone(), found.start())));
+            }
+        }
+        self
+    }
+
+    fn is_in_public_name(&self, text: &str, span: &Range<usize>) -> bool {
+        self.public_names.iter().any(|(name, offset)| {
+            let rest = span
+                .start
+                .checked_sub(*offset)
+                .and_then(|start| text.get(start..));
+            offset + span.len() <= name.len() && rest.is_some_and(|rest| rest.starts_with(name))
+        })
     }
 
     /// `text` with all that is found replaced, also where escape sequences or characters that are
@@ -120,6 +145,7 @@ impl Matcher {
                         && around.bears(behind.filter(|_| !breaks(it.end()))))
             })
             .map(|it| it.range())
+            .filter(|span| !self.is_in_public_name(text, span))
             .collect();
         if found.len() > 1 {
             found.sort_by_key(|span| (span.start, span.end));

@@ -11,7 +11,7 @@ mod sieve;
 mod tests;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -31,6 +31,7 @@ pub struct Secrets(Arc<RwLock<Known>>);
 #[derive(Clone, Default)]
 struct Known {
     patterns: BTreeMap<String, Around>,
+    public_names: BTreeSet<String>,
     /// Made when it is first needed: many commands print next to nothing.
     matcher: Option<Arc<Matcher>>,
 }
@@ -60,6 +61,18 @@ impl Secrets {
         }
         known.patterns.extend(fresh);
         known.matcher = None;
+    }
+
+    /// Keeps these names readable, even if a secret is one of them or a part of one.
+    #[doc(hidden)]
+    pub fn add_public_names<'a>(&self, names: impl IntoIterator<Item = &'a String>) {
+        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        for name in names {
+            if !known.public_names.contains(name) {
+                known.public_names.insert(name.clone());
+                known.matcher = None;
+            }
+        }
     }
 
     /// Whether `value` is a secret, known by the name of its key or variable: one with `password`,
@@ -114,11 +127,15 @@ impl Secrets {
         }
         drop(known);
         let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        let Known { patterns, matcher } = &mut *known;
+        let Known {
+            patterns,
+            public_names,
+            matcher,
+        } = &mut *known;
         let make = || {
             let patterns = patterns.iter();
             let patterns = patterns.map(|(text, around)| (text.clone(), *around));
-            Arc::new(Matcher::new(patterns.collect()))
+            Arc::new(Matcher::new(patterns.collect()).with_public_names(public_names))
         };
         matcher.get_or_insert_with(make).clone()
     }

@@ -389,3 +389,13 @@ fn only_sensitive_outputs_are_masked_whatever_their_name() {
     Secrets::collect(&outputs, &mut found);
     assert_eq!(found, ["$open", "4711", "hunter22"]);
 }
+
+#[test]
+fn public_names_stay_readable() {
+    let secrets = Secrets::new(["postgres", "rabbit", "postgres-2024"].map(String::from));
+    secrets.add_public_names(&["postgres".into(), "my-rabbitmq".into()]);
+    assert_eq!(
+        secrets.mask("kill-postgres.yml my-rabbitmq rabbit postgres-2024"),
+        "kill-postgres.yml my-rabbitmq ****** ******"
+    );
+}

@@ -27,7 +27,7 @@ pub fn kitchen_yml(files: &[String], root: &Path) -> Result<String, CliError> {
         ..Project::default()
     };
     if files.is_empty() {
-        project.files = Project::default_files(root);
+        project.files = project.find_files(root);
     }
     if project.files.is_empty() {
         return Err(CliError::usage(
@@ -58,11 +58,21 @@ pub fn kitchen_yml(files: &[String], root: &Path) -> Result<String, CliError> {
         let problem = Problem::error(format!("{} has no service", project.name()));
         return Err(config::Error::from(problem).into());
     }
+    // The choice of files in `.env` is each developer's own.
+    let is_chosen_by_file = files.is_empty()
+        && std::env::var_os("COMPOSE_FILE").is_none()
+        && project.files != Project::default_files(&root);
+    if is_chosen_by_file {
+        project.files.clear();
+    }
     Ok(render(&project, &outline))
 }
 
 fn render(project: &Project, outline: &Outline) -> String {
-    let mut text = format!("compose:\n  files: {}\n", list(&project.files));
+    let mut text = "compose:\n".to_owned();
+    if !project.files.is_empty() {
+        let _ = writeln!(text, "  files: {}", list(&project.files));
+    }
     if !project.profiles.is_empty() {
         let _ = writeln!(text, "  profiles: {}", list(&project.profiles));
     }

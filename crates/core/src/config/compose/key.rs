@@ -30,6 +30,7 @@ pub(super) fn apply(
                     is_first_word(key, ["private", "shared"], &entry.node, sources)?;
             }
             "shared" => copy.shared = texts(key, &entry.node, sources)?,
+            "empty" => copy.empty = texts(key, &entry.node, sources)?,
             "ports" => {
                 copy.publishes_ports =
                     is_first_word(key, ["publish", "none"], &entry.node, sources)?;

@@ -85,11 +85,15 @@ fn read_variants(
         let span = own.map_or(first_span, |node| node.span);
         let at_key = |problem: Problem| problem.at(sources, span, "this project");
         if project.files.is_empty() {
-            project.files = Project::default_files(root);
+            project.files = project.find_files(root);
         }
         if project.files.is_empty() {
             let problem = Problem::error("`compose` names no file, and there is no compose.yaml");
             return Err(at_key(problem).help("Write `compose: FILE`."));
+        }
+        if !copy.empty.is_empty() && !copy.has_private_mounts {
+            let problem = Problem::error("`empty` works only on copies of the mounts");
+            return Err(at_key(problem).help("Add `mounts: private`."));
         }
         let outline = read(&project).map_err(|error| {
             let mut problem = at_key(Problem::error(error.message));
