@@ -1,4 +1,4 @@
-//! The arguments and the output of the helper's mode `copy`.
+//! The arguments and the output of the helper's modes `copy`, `describe` and `clear`.
 
 // The program reads what the library writes, and the reverse.
 #![allow(dead_code)]
@@ -6,39 +6,84 @@
 use std::fmt;
 use std::path::PathBuf;
 
-/// One file or directory to copy.
+/// The name of the copy of a single file, below [`Transfer::to`].
+pub const SINGLE_FILE: &str = "file";
+
+/// One file or directory to copy. The lists have paths relative to `from`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Transfer {
+    /// If it is missing, nothing is copied.
     pub from: PathBuf,
+    /// A directory.
     pub to: PathBuf,
-    /// Paths below `from` that are left out.
     pub excluded: Vec<PathBuf>,
+    /// They keep their owner and mode, but lose their content.
+    pub emptied: Vec<PathBuf>,
+    /// The paths that services mount. A missing one becomes a directory.
+    pub parts: Vec<PathBuf>,
+    pub sharing: Sharing,
+    /// The one user of the copy besides root, if that is known.
+    pub user: Option<u32>,
+}
+
+/// What to do with a source on the file sharing of a laptop, which invents owners or ignores case.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Sharing {
+    #[default]
+    Decline,
+    /// Copy it only if the destination behaves in the same way.
+    Keep,
+    /// Give the files with an invented owner to [`Transfer::user`], or else to everybody.
+    Imitate,
 }
 
 impl Transfer {
-    /// An empty argument ends each transfer.
     pub fn to_arguments(&self) -> Vec<String> {
-        let paths = [&self.from, &self.to].into_iter().chain(&self.excluded);
-        paths
-            .map(|it| it.to_string_lossy().into())
-            .chain([String::new()])
-            .collect()
+        let mut arguments = vec![
+            format!("from={}", self.from.display()),
+            format!("to={}", self.to.display()),
+            format!("sharing={:?}", self.sharing),
+        ];
+        for (key, paths) in [
+            ("excluded", &self.excluded),
+            ("emptied", &self.emptied),
+            ("part", &self.parts),
+        ] {
+            arguments.extend(paths.iter().map(|path| format!("{key}={}", path.display())));
+        }
+        arguments.extend(self.user.map(|user| format!("user={user}")));
+        arguments
     }
 
     pub fn from_arguments(arguments: &[String]) -> Vec<Self> {
-        let parse = |group: &[String]| {
-            let mut paths = group.iter().map(PathBuf::from);
-            Some(Self {
-                from: paths.next()?,
-                to: paths.next()?,
-                excluded: paths.collect(),
-            })
-        };
-        arguments
-            .split(String::is_empty)
-            .filter_map(parse)
-            .collect()
+        let mut transfers: Vec<Self> = Vec::new();
+        for (key, value) in arguments.iter().filter_map(|word| word.split_once('=')) {
+            match (key, transfers.last_mut()) {
+                ("from", _) => transfers.push(Self {
+                    from: value.into(),
+                    ..Self::default()
+                }),
+                ("to", Some(last)) => last.to = value.into(),
+                ("excluded", Some(last)) => last.excluded.push(value.into()),
+                ("emptied", Some(last)) => last.emptied.push(value.into()),
+                ("part", Some(last)) => last.parts.push(value.into()),
+                ("user", Some(last)) => last.user = value.parse().ok(),
+                ("sharing", Some(last)) if value == "Keep" => last.sharing = Sharing::Keep,
+                ("sharing", Some(last)) if value == "Imitate" => last.sharing = Sharing::Imitate,
+                _ => {}
+            }
+        }
+        transfers
     }
+}
+
+/// Enough of a path to tell it from the empty directory that an engine mounts in place of a missing one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shape {
+    Missing,
+    EmptyDirectory,
+    Directory,
+    File,
 }
 
 /// One line of output. Sizes are in bytes.
@@ -48,6 +93,12 @@ pub enum Report {
     Special(usize),
     /// The transfer with this index has left out a socket or a device below its source.
     Skipped(usize),
+    /// The transfer with this index was not done because of its [`Sharing`].
+    Declined(usize),
+    /// The copy of the transfer with this index tells upper from lower case, but its source does not.
+    CaseMatters(usize),
+    /// The next of the parts of the transfer with this index.
+    Part(usize, Shape),
     Progress {
         done: u64,
         total: u64,
@@ -71,6 +122,12 @@ impl Report {
         ) {
             (Some("special"), &[index]) => Self::Special(index as usize),
             (Some("skipped"), &[index]) => Self::Skipped(index as usize),
+            (Some("declined"), &[index]) => Self::Declined(index as usize),
+            (Some("case-matters"), &[index]) => Self::CaseMatters(index as usize),
+            (Some("Missing"), &[index]) => Self::Part(index as usize, Shape::Missing),
+            (Some("EmptyDirectory"), &[index]) => Self::Part(index as usize, Shape::EmptyDirectory),
+            (Some("Directory"), &[index]) => Self::Part(index as usize, Shape::Directory),
+            (Some("File"), &[index]) => Self::Part(index as usize, Shape::File),
             (Some("progress"), &[done, total]) => Self::Progress { done, total },
             (Some("too-large"), &[total, free, largest]) => Self::TooLarge {
                 total,
@@ -95,6 +152,9 @@ impl fmt::Display for Report {
                 largest,
             } => write!(f, "too-large {total} {free} {largest}"),
             Self::Failed(reason) => write!(f, "failed {}", reason.replace('\n', " ")),
+            Self::Declined(index) => write!(f, "declined {index}"),
+            Self::CaseMatters(index) => write!(f, "case-matters {index}"),
+            Self::Part(index, shape) => write!(f, "{shape:?} {index}"),
             Self::Done => f.write_str("done"),
         }
     }

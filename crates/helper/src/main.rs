@@ -23,6 +23,8 @@ fn main() -> std::io::Result<()> {
         [_, mode, container] if mode == "processes" => processes::serve(container),
         [_, mode, chain] if mode == "hold" => program::hold(chain),
         [_, mode, transfers @ ..] if mode == "copy" => copier::serve(transfers),
+        [_, mode, paths @ ..] if mode == "describe" => copier::describe(paths),
+        [_, mode, directory] if mode == "clear" => copier::clear(directory),
         _ => program::serve(),
     };
     #[cfg(not(target_os = "linux"))]

@@ -25,6 +25,7 @@ unsafe extern "C" {
     safe fn socket(domain: c_int, kind: c_int, protocol: c_int) -> c_int;
     fn setsockopt(fd: c_int, level: c_int, name: c_int, value: *const c_void, size: u32) -> c_int;
     fn syscall(number: c_long, ...) -> c_long;
+    safe fn setfsuid(user: u32) -> u32;
     safe fn kill(process: i32, signal: i32) -> i32;
     safe fn lseek(fd: c_int, offset: c_long, whence: c_int) -> c_long;
     fn statvfs(path: *const c_char, fields: *mut c_ulong) -> c_int;
@@ -77,6 +78,14 @@ pub fn send_signal(directory: &impl AsRawFd, process: i32, signal: i32) -> io::R
         return Ok(());
     }
     Err(io::Error::last_os_error())
+}
+
+/// Runs `work` while file systems take this thread for `user`. Without `CAP_SETUID`, nothing changes.
+pub fn with_file_user<T>(user: u32, work: impl FnOnce() -> T) -> T {
+    let before = setfsuid(user);
+    let result = work();
+    setfsuid(before);
+    result
 }
 
 fn c_path(path: &Path) -> io::Result<CString> {

@@ -65,4 +65,14 @@ pub trait PowerControl: Send + Sync {
     /// Replaces a machine that is off by a running one from its image, with the same volumes. A second
     /// call finishes an interrupted one, even if the machine is absent or runs.
     async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()>;
+
+    /// Like [`PowerControl::recreate`], but volumes without a name start anew. The default suits a
+    /// driver that has no such volumes.
+    async fn recreate_without_anonymous_volumes(
+        &self,
+        cx: &Context,
+        state: &mut State,
+    ) -> Result<()> {
+        self.recreate(cx, state).await
+    }
 }

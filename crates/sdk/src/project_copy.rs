@@ -15,6 +15,10 @@ pub const AWAITED_EXIT: &str = "KITCHEN_AWAITS_EXIT";
 /// from the copy, or runs a command in it.
 pub const WRAPPER_CALLS: &str = "calls";
 
+/// Key of the state: the TCP ports that the image of the service exposes. It need not open them.
+#[doc(hidden)]
+pub const IMAGE_PORTS: &str = "image_ports";
+
 /// Who leads a host port to the copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -54,7 +58,7 @@ pub struct PortOwner {
     pub is_member: bool,
 }
 
-/// Something of the user's to which the copy can write.
+/// Something of the user's that the copy can reach or change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SharedData {

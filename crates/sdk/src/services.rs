@@ -75,6 +75,12 @@ pub trait Services: Send + Sync {
         Ok(None)
     }
 
+    /// Gives a service that has just started, and has no health check, time to open a port. A port that
+    /// stays closed is not an error. The caller may cancel it.
+    async fn wait_for_listener(&self, _cx: &Context, _state: &State) -> Result<()> {
+        Ok(())
+    }
+
     /// Sends the output after `position` to [`Context::output`], and advances `position` with each
     /// line. With `follow`, it returns only when the service has ended.
     async fn read_output(

@@ -58,6 +58,9 @@ pub struct Place {
     pub login_shell: Option<String>,
     /// The settings of proxies that commands inherit from the container and from `environment`.
     pub proxies: std::collections::BTreeMap<String, String>,
+    pub is_privileged: bool,
+    /// Whether the standard input is at its end from the start.
+    pub has_no_input: bool,
 }
 
 impl Place {
@@ -110,7 +113,8 @@ impl<'a> Running<'a> {
     ) -> Result<Running<'a>> {
         let doing = "run a command in the container";
         let options = CreateExecOptions {
-            attach_stdin: Some(true),
+            attach_stdin: Some(!place.has_no_input),
+            privileged: place.is_privileged.then_some(true),
             attach_stdout: Some(true),
             attach_stderr: Some(true),
             cmd: Some(command),

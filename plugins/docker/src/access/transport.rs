@@ -194,6 +194,7 @@ impl Transport for DockerTransport {
                 environment: variables.iter().map(|(k, v)| format!("{k}={v}")).collect(),
                 login_shell: Login::of(state).and_then(|login| login.shell),
                 proxies,
+                ..Place::default()
             },
             output: cx.output.clone(),
             is_service,

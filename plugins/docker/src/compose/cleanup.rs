@@ -9,6 +9,7 @@ use bollard::models::Volume;
 
 use super::explain::PROJECT_LABEL;
 use super::isolation::{project_name, resource_name};
+use super::mounts::workstation;
 use super::stored_file::file_path;
 use crate::containers::volumes::{list_volumes, remove_volumes};
 use crate::containers::{find, labels, orphans, remove};
@@ -17,6 +18,8 @@ use crate::helper;
 use crate::networks::network;
 
 pub const VOLUME: &str = "volume";
+/// Compose leaves the container of a `pre_start` hook that has failed. It has a random name.
+const HOOK_LABEL: &str = "com.docker.compose.hook";
 /// How long the engine may take to finish the requests of a Compose that was killed.
 const LATE: Duration = Duration::from_secs(2);
 /// The wait is repeated this often while more containers appear.
@@ -28,7 +31,13 @@ pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) ->
     let filter = HashMap::from([("label".to_owned(), vec![label])]);
     let containers = || async {
         let found = find::list(engine, filter.clone()).await?.into_iter();
-        let own = found.filter(|it| has_our_name(cx, it.names.as_deref().unwrap_or_default()));
+        let own = found.filter(|container| {
+            let is_hook = container
+                .labels
+                .as_ref()
+                .is_some_and(|labels| labels.contains_key(HOOK_LABEL));
+            is_hook || has_our_name(cx, container.names.as_deref().unwrap_or_default())
+        });
         Ok(own.filter_map(|it| it.id).collect())
     };
     if may_be_busy {
@@ -39,6 +48,7 @@ pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) ->
     if let Some(cluster) = &cx.identity.cluster {
         network::remove(engine, cx, cluster).await?;
     }
+    workstation::remove_copies(engine, cx, &cx.identity).await?;
     // By name: the engine makes a missing volume of a container anew, without labels.
     let prefix = resource_name(&cx.identity, "");
     let filter = HashMap::from([("name".to_owned(), vec![prefix.clone()])]);

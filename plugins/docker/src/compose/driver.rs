@@ -15,17 +15,14 @@ use banquet_sdk_tools::compose::{NAME, Program};
 
 use super::isolation::container_name;
 use super::monitor::ServiceMonitor;
-use super::mounts::sharing;
+use super::mounts::{sharing, workstation};
 use super::services::ComposeServices;
 use super::settings::{Settings, docker_context, no_service};
 use super::stored_file::read_file;
-use super::{cleanup, creation, member, names};
-use crate::containers::power::switch;
+use super::{cleanup, creation, member};
 use crate::containers::volumes::remove_volumes_by_name;
-use crate::containers::{container, find, replace, volume_marker};
+use crate::containers::{find, replace, volume_marker};
 use crate::driver::Docker;
-use crate::engine::client::Engine;
-use crate::power::switcher::Switcher;
 
 /// Runs the services of Compose files as the members of a cluster.
 #[derive(Debug)]
@@ -39,45 +36,6 @@ impl Compose {
     pub fn new(docker: Docker) -> Self {
         let services = ComposeServices::new(docker.clone());
         Self { docker, services }
-    }
-
-    pub(super) async fn switcher<'a>(
-        &'a self,
-        cx: &'a Context,
-        state: &State,
-    ) -> Result<Switcher<'a>> {
-        Ok(Switcher {
-            engine: self.services.engine(cx, state).await?,
-            cx,
-            shared: &self.docker.shared,
-            id: container_name(&cx.identity, &cx.identity.suite),
-        })
-    }
-
-    pub(super) async fn finish_start(
-        &self,
-        engine: &Engine,
-        cx: &Context,
-        state: &mut State,
-    ) -> Result<()> {
-        self.restart_sidecars(engine, cx).await?;
-        member::record_addresses(engine, self.services.reach(), cx, state).await
-    }
-
-    /// A container that shares the network stack of another keeps the old one if that restarts.
-    async fn restart_sidecars(&self, engine: &Engine, cx: &Context) -> Result<()> {
-        let model = read_file(cx)?.unwrap_or_default();
-        for sidecar in names::sidecars(&model, &cx.identity.suite) {
-            let name = container_name(&cx.identity, sidecar);
-            let found = find::inspect(engine, &name).await?;
-            if found.is_some_and(|it| container::status(&it) == Status::Running) {
-                cx.note(format!("restarting {sidecar}, which shares its network"))
-                    .await;
-                switch(engine, &name, Power::Kill).await?;
-                switch(engine, &name, Power::Start).await?;
-            }
-        }
-        Ok(())
     }
 }
 
@@ -181,7 +139,7 @@ impl Driver for Compose {
         member::announce(
             &self.services.engine(cx, state).await?,
             cx,
-            &resolved.model,
+            &resolved,
             state,
         )?;
         let (mut queue, suite) = (cluster.queue.lock().await, &cx.identity.suite);
@@ -203,7 +161,7 @@ impl Driver for Compose {
         );
         let project = settings.project(cx)?;
         let resolved = cluster.resolved(cx, project).await?;
-        member::announce(&engine, cx, &resolved.model, state)?;
+        member::announce(&engine, cx, &resolved, state)?;
         let stack = self.services.stack(cx, &engine, &cluster, project);
         let creating = creation::create(
             &stack,
@@ -225,6 +183,9 @@ impl Driver for Compose {
             // It is replaced together with its owner, in a call that does not have this state.
             member::record_anonymous_volumes(&engine, cx, &model["services"][suite], state).await?;
         }
+        let startup = self.services.startup(&engine, cx);
+        cx.bounded("the start of the service", startup.finish_creation(state))
+            .await?;
         member::record_addresses(&engine, self.services.reach(), cx, state).await
     }
 
@@ -265,17 +226,14 @@ impl Driver for Compose {
         if power == Power::Start && state.get(replace::REPLACING).is_some() {
             return self.recreate(cx, state).await;
         }
+        if power == Power::Stop {
+            return self.shut_down(cx, state).await.map(drop);
+        }
         if !matches!(power, Power::Start | Power::Reboot) {
             return self.docker.power(&docker_context(cx), state, power).await;
         }
-        let (switcher, before) = (
-            self.switcher(cx, state).await?,
-            state.get("address").cloned(),
-        );
-        let starting = async {
-            switcher.switch(state, power).await?;
-            self.finish_start(&switcher.engine, cx, state).await
-        };
+        let before = state.get("address").cloned();
+        let starting = self.start(cx, state, power);
         cx.bounded("the start of the container", starting).await?;
         if let Some(now) = state
             .str("address")
@@ -397,6 +355,7 @@ impl Driver for Compose {
         let engine = self.services.engine(cx, &State::in_memory()).await?;
         let listed = cleanup::orphaned_volumes(&engine).await?.into_iter();
         let same = listed.filter(|it| it.identity == orphan.identity && it.names == orphan.names);
+        workstation::remove_copies(&engine, cx, &orphan.identity).await?;
         for name in Vec::from_iter(same.flat_map(|it| it.names)) {
             remove_volumes_by_name(&engine, cx, volume_marker::read(&engine, &name).await).await?;
             remove_volumes_by_name(&engine, cx, vec![name]).await?;

@@ -6,9 +6,10 @@
 use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::Identity;
-use banquet_sdk_tools::compose::{Outline, Service};
+use banquet_sdk_tools::compose::{Outline, Service, find_service_of_container};
 use serde_json::{Map, Value, json};
 
+use super::images::find_builder;
 use crate::containers::labels;
 use crate::containers::labels::{Origin, SERVICE_TAG_PREFIX};
 
@@ -112,7 +113,9 @@ impl Isolation<'_> {
         expose_ports(original, &mut copy);
         self.add_aliases(service, member, &mut copy);
         self.redirect_references(&mut copy);
+        self.share_pre_start(service, member, &mut copy);
         self.rename_image(&service.name, &mut copy);
+        self.rename_other_images(&mut copy);
         copy
     }
 
@@ -133,7 +136,14 @@ impl Isolation<'_> {
             // On a network that others use, these names would draw their traffic.
             if !service.external_networks.contains(network) {
                 let aliases = items(&attachment["aliases"]).filter_map(Value::as_str);
-                let all: Vec<Value> = aliases.chain(names).map(Value::from).collect();
+                let short: Vec<&str> = aliases.chain(names).collect();
+                let mut all: Vec<String> = short.iter().map(|name| (*name).to_owned()).collect();
+                // The engine also resolves NAME.NETWORK, and the copy's network has another name.
+                if let Some(domain) = self.model["networks"][network]["name"].as_str() {
+                    let host_name = self.model["services"][&service.name]["hostname"].as_str();
+                    let hosts = short.into_iter().chain(host_name);
+                    all.extend(hosts.map(|name| format!("{name}.{domain}")));
+                }
                 attachment["aliases"] = all.into();
             }
         }
@@ -152,15 +162,23 @@ impl Isolation<'_> {
 
     /// The first member of `service:NAME`, or of `container:NAME` if the project has that container.
     fn referenced_member(&self, kind: &str, name: &str) -> Option<&str> {
-        let service = match kind {
-            "service" => name,
-            "container" => {
-                let mut services = entries(&self.model["services"]);
-                services.find(|(_, it)| it["container_name"] == name)?.0
-            }
+        let (service, index) = match kind {
+            "service" => (name, 0),
+            "container" => find_service_of_container(self.model, name)?,
             _ => return None,
         };
-        self.members_of(service).first().copied()
+        self.members_of(service).get(index).copied()
+    }
+
+    /// Compose runs `pre_start` once for all replicas, so the first one has it, and the others wait.
+    fn share_pre_start(&self, service: &Service, member: &str, copy: &mut Value) {
+        if let Some(first) = service.members.first().filter(|first| *first != member)
+            && self.instances.contains_key(first)
+            && let Some(keys) = copy.as_object_mut()
+            && keys.remove("pre_start").is_some()
+        {
+            copy["depends_on"][first] = json!({"condition": "service_started"});
+        }
     }
 
     fn redirect_references(&self, copy: &mut Value) {
@@ -205,22 +223,15 @@ impl Isolation<'_> {
     /// A build must not move a tag that the user's own project or another copy runs. Services that
     /// only name the image of another service's build get that build too.
     fn rename_image(&self, name: &str, copy: &mut Value) {
-        let services = &self.model["services"];
-        let builds_it = |(_, it): &(&String, &Value)| {
-            it["build"].is_object() && it["image"].is_string() && it["image"] == copy["image"]
+        let builder = match copy["image"].as_str() {
+            _ if copy["build"].is_object() => Some(name),
+            image => image.and_then(|image| find_builder(self.model, image)),
         };
-        let own = Some((name, &services[name])).filter(|(_, it)| it["build"].is_object());
-        let other = || {
-            entries(services)
-                .find(builds_it)
-                .map(|(name, it)| (name.as_str(), it))
-        };
-        let Some((builder, service)) = own.or_else(other) else {
+        let Some(builder) = builder else {
             return;
         };
-        let mut build = service["build"].clone();
-        let recipe = json!([build, service["platform"]]).to_string();
-        let hash = blake3::hash(recipe.as_bytes()).to_hex()[..16].to_owned();
+        let mut build = self.model["services"][builder]["build"].clone();
+        let hash = self.hash_recipe(builder);
         if let Some(keys) = build.as_object_mut() {
             keys.remove("tags");
         }
@@ -235,9 +246,7 @@ impl Isolation<'_> {
                 *context = format!("service:{member}").into();
             }
         }
-        let repository = labels::repository(&self.identity.project);
-        let builder = labels::host_name(builder);
-        copy["image"] = format!("{repository}:{SERVICE_TAG_PREFIX}{builder}-{hash}").into();
+        copy["image"] = self.name_image(builder).into();
         let origin = Origin {
             project: self.identity.project.clone(),
             platform: None,
@@ -247,6 +256,41 @@ impl Isolation<'_> {
         add_labels(&mut build, labels::of_image(&origin));
         copy["build"] = build;
         copy["pull_policy"] = "never".into();
+    }
+
+    /// Hooks and mounts can name a built image too.
+    fn rename_other_images(&self, copy: &mut Value) {
+        for (list, key) in [("pre_start", "image"), ("volumes", "source")] {
+            for item in copy
+                .get_mut(list)
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten()
+            {
+                if (key == "image" || item["type"] == "image")
+                    && let Some(builder) = item[key]
+                        .as_str()
+                        .and_then(|image| find_builder(self.model, image))
+                {
+                    item[key] = self.name_image(builder).into();
+                }
+            }
+        }
+    }
+
+    fn name_image(&self, builder: &str) -> String {
+        let repository = labels::repository(&self.identity.project);
+        let name = labels::host_name(builder);
+        format!(
+            "{repository}:{SERVICE_TAG_PREFIX}{name}-{}",
+            self.hash_recipe(builder)
+        )
+    }
+
+    fn hash_recipe(&self, builder: &str) -> String {
+        let service = &self.model["services"][builder];
+        let recipe = json!([service["build"], service["platform"]]).to_string();
+        blake3::hash(recipe.as_bytes()).to_hex()[..16].to_owned()
     }
 }
 
@@ -263,7 +307,10 @@ fn expose_ports(original: &Value, copy: &mut Value) {
         }
     }
     // The engine refuses exposed ports on a shared network stack.
-    if !exposed.is_empty() && original["network_mode"].is_null() {
+    let is_shared = original["network_mode"]
+        .as_str()
+        .is_some_and(|mode| mode.contains(':'));
+    if !exposed.is_empty() && !is_shared {
         copy["expose"] = exposed.into();
     }
 }
@@ -333,7 +380,7 @@ mod tests {
         );
         assert_eq!(
             db["networks"],
-            json!({"default": {"aliases": ["db", "shop-db"]}, "outside": null})
+            json!({"default": {"aliases": ["db", "shop-db", "db.fixed", "shop-db.fixed"]}, "outside": null})
         );
         assert_eq!(db["labels"]["org.banquet.instance"], "i-db");
     }

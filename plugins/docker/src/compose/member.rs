@@ -2,16 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use banquet_sdk::project_copy::IMAGE_PORTS;
 use banquet_sdk::{Context, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS};
 use banquet_sdk_tools::compose::{Lifetime, Service};
+use bollard::models::ContainerInspectResponse;
 use serde_json::{Value, json};
 
 use super::health::Subject;
 use super::isolation::{container_name, entries, items, resource_name};
-use super::mounts::copies;
-use super::names;
+use super::mounts::policy::Source;
 use super::settings::Settings;
+use super::shared::Resolved;
+use super::{names, startup};
 use crate::containers::find::{ID, NAME};
+use crate::containers::replace::Volumes;
 use crate::containers::start::note_addresses;
 use crate::containers::{container, find, replace, volume_marker};
 use crate::engine::client::Engine;
@@ -25,20 +29,32 @@ pub const RECREATED: &str = "compose_recreated";
 const INHERITED_VOLUMES: &str = "compose_volumes";
 
 /// Records the container and what the members share, before any of it exists.
-pub fn announce(engine: &Engine, cx: &Context, model: &Value, state: &mut State) -> Result<()> {
+pub fn announce(
+    engine: &Engine,
+    cx: &Context,
+    resolved: &Resolved,
+    state: &mut State,
+) -> Result<()> {
     engine.note(state);
     state.set(NAME, container_name(&cx.identity, &cx.identity.suite));
-    record_resources(cx, model, state);
+    record_resources(cx, resolved, state)?;
     state.checkpoint()
 }
 
-/// Records the networks and volumes of the user's `model`. `gc` keeps those that a state names.
-pub fn record_resources(cx: &Context, model: &Value, state: &mut State) {
-    let all = entries(&model["networks"]).chain(entries(&model["volumes"]));
-    // External ones may be replaced by copies.
-    let names = all.map(|(name, _)| name.as_str()).chain([copies::VOLUME]);
-    let names = names.map(|name| resource_name(&cx.identity, name));
-    add_names(state, RESOURCES, names);
+/// Records the networks and volumes of the cluster. `gc` keeps those that a state names.
+pub fn record_resources(cx: &Context, resolved: &Resolved, state: &mut State) -> Result<()> {
+    let policy = cx.config::<Settings>()?.policy(cx)?;
+    let sources = policy.sources_to_copy(&resolved.outline);
+    let written = entries(&resolved.model["networks"]).chain(entries(&resolved.model["volumes"]));
+    let keys = written
+        .map(|(key, _)| key.clone())
+        .chain(sources.iter().map(Source::copy_name));
+    add_names(
+        state,
+        RESOURCES,
+        keys.map(|key| resource_name(&cx.identity, &key)),
+    );
+    Ok(())
 }
 
 fn add_names(state: &mut State, key: &str, names: impl Iterator<Item = String>) {
@@ -91,36 +107,55 @@ pub async fn record_addresses(
     note_addresses(engine, member.container, is_direct, state)
 }
 
-/// Records the anonymous volumes of the container before Compose replaces it, and returns its id.
+/// Records the anonymous volumes of the container before Compose replaces it, and returns the container.
 pub async fn record_anonymous_volumes(
     engine: &Engine,
     cx: &Context,
     service: &Value,
     state: &mut State,
-) -> Result<Option<String>> {
+) -> Result<Option<ContainerInspectResponse>> {
     let Some(found) =
         find::inspect(engine, &container_name(&cx.identity, &cx.identity.suite)).await?
     else {
         return Ok(None);
     };
-    let is_named = |target: &str| {
-        items(&service["volumes"]).any(|it| it["target"] == target && it["source"].is_string())
-    };
-    // A volume from another container is not this one's.
-    let mounts = found
-        .mounts
-        .into_iter()
-        .flatten()
-        .filter(|_| service["volumes_from"].is_null());
-    let anonymous = mounts
-        .filter(|it| !is_named(it.destination.as_deref().unwrap_or_default()))
-        .filter_map(|it| it.name)
-        .filter(|name| replace::is_generated_name(name));
-    add_names(state, INHERITED_VOLUMES, anonymous);
+    let anonymous = list_anonymous_volumes(engine, &found, service).await?;
+    add_names(state, INHERITED_VOLUMES, anonymous.into_values());
     state.checkpoint()?;
     let volumes = inherited_volumes(state);
     volume_marker::create(engine, cx, state, &volumes).await?;
-    Ok(found.id)
+    Ok(Some(found))
+}
+
+/// Those from `volumes_from` are not the container's own.
+pub async fn list_anonymous_volumes(
+    engine: &Engine,
+    found: &ContainerInspectResponse,
+    service: &Value,
+) -> Result<Volumes> {
+    let is_named = |target: &str| {
+        items(&service["volumes"])
+            .any(|mount| mount["target"] == target && mount["source"].is_string())
+    };
+    let mounts = found.mounts.iter().flatten().cloned();
+    let mut volumes: Volumes = mounts
+        .filter_map(|mount| mount.destination.zip(mount.name))
+        .filter(|(target, name)| !is_named(target) && replace::is_generated_name(name))
+        .collect();
+    let lenders = found
+        .host_config
+        .as_ref()
+        .and_then(|config| config.volumes_from.clone());
+    for lender in lenders.unwrap_or_default() {
+        let id = lender.split(':').next().unwrap_or_default();
+        let Some(lender) = find::inspect(engine, id).await? else {
+            return Ok(Volumes::new());
+        };
+        for mount in lender.mounts.unwrap_or_default() {
+            volumes.retain(|_, name| mount.name.as_ref() != Some(name));
+        }
+    }
+    Ok(volumes)
 }
 
 pub fn inherited_volumes(state: &State) -> Vec<String> {
@@ -151,6 +186,8 @@ pub fn forget(state: &mut State) -> Result<()> {
         INHERITED_VOLUMES,
         NETWORK_OWNER,
         UNPUBLISHED_PORTS,
+        IMAGE_PORTS,
+        startup::NEVER_LISTENS,
     ] {
         state.remove(key);
     }

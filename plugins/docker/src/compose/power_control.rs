@@ -8,8 +8,10 @@ use banquet_sdk::power_control::{PowerControl, PowerFeature, Shutdown};
 use banquet_sdk::{Context, Error, Result, State};
 
 use super::driver::Compose;
+use super::hooks::Hooks;
 use super::settings::{Settings, docker_context};
 use super::{member, replacement, restart_policy};
+use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::power::control::refuse_network_mode;
 
 #[async_trait]
@@ -32,8 +34,11 @@ impl PowerControl for Compose {
 
     async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
         let switcher = self.switcher(cx, state).await?;
-        cx.bounded("the stop of the container", switcher.shut_down(false))
-            .await
+        let stopping = async {
+            Hooks::read(&switcher.engine, cx)?.run_pre_stop().await?;
+            switcher.shut_down(false).await
+        };
+        cx.bounded("the stop of the container", stopping).await
     }
 
     async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -44,17 +49,44 @@ impl PowerControl for Compose {
         let switcher = self.switcher(cx, state).await?;
         let starting = async {
             switcher.start_at_new_address(state).await?;
-            self.finish_start(&switcher.engine, cx, state).await
+            self.finish_start(&switcher.engine, cx, state).await?;
+            Hooks::read(&switcher.engine, cx)?.run_post_start().await
         };
         cx.bounded("the start of the container", starting).await
     }
 
     async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
+        self.replace_container(cx, state, AnonymousVolumes::Keep)
+            .await
+    }
+
+    async fn recreate_without_anonymous_volumes(
+        &self,
+        cx: &Context,
+        state: &mut State,
+    ) -> Result<()> {
+        self.replace_container(cx, state, AnonymousVolumes::Drop)
+            .await
+    }
+}
+
+impl Compose {
+    async fn replace_container(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        fate: AnonymousVolumes,
+    ) -> Result<()> {
         let (settings, services): (Settings, _) = (cx.config()?, &self.services);
         let (engine, cluster) = (services.engine(cx, state).await?, services.clusters.get(cx));
         let stack = services.stack(cx, &engine, &cluster, settings.project(cx)?);
-        let replacing =
-            replacement::recreate(&stack, &self.docker.shared, state, settings.start_timeout());
+        let replacing = replacement::recreate(
+            &stack,
+            &self.docker.shared,
+            fate,
+            state,
+            settings.start_timeout(),
+        );
         cx.bounded("recreating the service", replacing).await?;
         member::record_addresses(&engine, services.reach(), cx, state).await
     }

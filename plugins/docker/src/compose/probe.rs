@@ -89,7 +89,7 @@ pub async fn required_uptime(engine: &Engine, subject: &Subject) -> Result<Durat
 }
 
 /// The health check of the file or of the image, as the engine runs it.
-fn check_command(config: &ContainerConfig) -> Option<Vec<String>> {
+pub fn check_command(config: &ContainerConfig) -> Option<Vec<String>> {
     let (kind, words) = config.healthcheck.as_ref()?.test.as_ref()?.split_first()?;
     let shell = config.shell.clone().filter(|it| !it.is_empty());
     let shell = shell.unwrap_or_else(|| vec!["/bin/sh".into(), "-c".into()]);
@@ -107,27 +107,34 @@ async fn confirm_by_uptime(
     is_recreated: bool,
 ) -> Result<Health> {
     let time = |text: Option<&String>| text?.parse::<jiff::Timestamp>().ok();
-    let started =
-        |found: &ContainerInspectResponse| time(found.state.as_ref()?.started_at.as_ref());
     let finished = time(found.state.as_ref().and_then(|it| it.finished_at.as_ref()));
     if !is_recreated && finished.is_none_or(|it| it.as_second() <= 0) {
         return Ok(Health::Ready);
     }
-    let info = engine
-        .asked
-        .info()
-        .await
-        .map_err(engine.doing("ask for the engine's time"))?;
-    let uptime = time(info.system_time.as_ref()).zip(started(found));
-    let uptime = uptime.and_then(|(now, start)| now.duration_since(start).try_into().ok());
-    tokio::time::sleep(STABLE.saturating_sub(uptime.unwrap_or_default())).await;
+    tokio::time::sleep(STABLE.saturating_sub(measure_uptime(engine, found).await?)).await;
     let now = find::inspect(engine, &subject.container)
         .await?
         .ok_or_else(gone)?;
     match subject.health(engine).await? {
-        Health::Ready if started(&now) != started(found) => {
+        Health::Ready if read_start_time(&now) != read_start_time(found) => {
             Ok(Health::NotReady("keeps restarting".into()))
         }
         health => Ok(health),
     }
+}
+
+/// It uses the engine's clock, which may differ from that of the workstation.
+pub async fn measure_uptime(engine: &Engine, found: &ContainerInspectResponse) -> Result<Duration> {
+    let info = engine.asked.info().await;
+    let info = info.map_err(engine.doing("ask for the engine's time"))?;
+    let uptime = || {
+        let now: jiff::Timestamp = info.system_time?.parse().ok()?;
+
+        now.duration_since(read_start_time(found)?).try_into().ok()
+    };
+    Ok(uptime().unwrap_or_default())
+}
+
+pub fn read_start_time(found: &ContainerInspectResponse) -> Option<jiff::Timestamp> {
+    found.state.as_ref()?.started_at.as_ref()?.parse().ok()
 }

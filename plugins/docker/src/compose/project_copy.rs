@@ -13,7 +13,7 @@ use super::mounts::sharing;
 use super::settings::{Settings, docker_context};
 use super::stack::engine_variables;
 use super::stored_file::file_path;
-use super::{host_ports, wrapper};
+use super::{host_ports, ways_out, wrapper};
 use crate::containers::find;
 use crate::driver::Docker;
 
@@ -54,19 +54,17 @@ impl ProjectCopy for ComposeCopy {
     async fn shared_data(&self, cx: &Context, finds_users: bool) -> Result<Vec<SharedData>> {
         let settings: Settings = cx.config()?;
         let (policy, outline) = (settings.policy(cx)?, settings.outline(cx)?);
-        let shared = sharing::list_shared(&policy, &outline, &[]);
-        if shared.is_empty() || !finds_users {
-            return Ok(shared);
+        let mut shared = sharing::list_shared(&policy, &outline, &[]);
+        if finds_users && !shared.is_empty() {
+            let engine = self
+                .0
+                .connect(&docker_context(cx), &State::in_memory())
+                .await?;
+            let containers = sharing::list_foreign_containers(&engine).await?;
+            shared = sharing::list_shared(&policy, &outline, &containers);
         }
-        let engine = self
-            .0
-            .connect(&docker_context(cx), &State::in_memory())
-            .await?;
-        Ok(sharing::list_shared(
-            &policy,
-            &outline,
-            &sharing::list_foreign_containers(&engine).await?,
-        ))
+        shared.extend(ways_out::list(&policy, &outline));
+        Ok(shared)
     }
 
     async fn install_wrappers(
@@ -82,17 +80,14 @@ impl ProjectCopy for ComposeCopy {
         let outline = settings.outline(cx).unwrap_or_default();
         let (project, policy) = (settings.project(cx)?, settings.policy(cx)?);
         let variables = banquet_sdk_tools::process::variables().chain(project.environment.clone());
+        let of_engine = engine.map(|engine| engine_variables(&self.0.shared.engines, &engine, cx));
         let redirection = wrapper::Redirection {
             files: project
                 .files
                 .iter()
                 .map(|it| locate(it, &cx.root))
                 .collect(),
-            env_files: project
-                .env_file
-                .iter()
-                .map(|it| locate(it, &cx.root))
-                .collect(),
+            env_files: project.list_env_files(&cx.root),
             known_variables: variables
                 .map(|(name, value)| wrapper::hash_variable(&name, &value))
                 .collect(),
@@ -106,9 +101,12 @@ impl ProjectCopy for ComposeCopy {
             is_private: policy.options.has_private_mounts,
             copy_name: project_name(&cx.identity),
             copy_file: file_path(cx),
-            variables: engine
-                .map(|it| engine_variables(&self.0.shared.engines, &it, cx))
-                .unwrap_or_default(),
+            variables: project
+                .environment
+                .clone()
+                .into_iter()
+                .chain(of_engine.into_iter().flatten())
+                .collect(),
         };
         Ok(wrapper::install(&redirection, directory, kitchen)?)
     }

@@ -12,6 +12,7 @@ use super::isolation::{container_name, entries};
 use super::stack::Stack;
 use super::stored_file::require_file;
 use super::{cleanup, member, names, restart_policy};
+use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::containers::create::Shared;
 use crate::containers::{container, find, remove, replace};
 use crate::engine::client::Engine;
@@ -23,6 +24,7 @@ const FORCE: &str = "--force-recreate";
 pub async fn recreate(
     stack: &Stack<'_>,
     shared: &Shared,
+    fate: AnonymousVolumes,
     state: &mut State,
     limit: Duration,
 ) -> Result<()> {
@@ -36,12 +38,19 @@ pub async fn recreate(
         }
     }
     let service = &model["services"][suite];
-    member::record_anonymous_volumes(engine, cx, service, state).await?;
+    if let Some(old) = member::record_anonymous_volumes(engine, cx, service, state).await? {
+        let volumes = member::list_anonymous_volumes(engine, &old, service).await?;
+        fate.announce(engine, cx, &old, &volumes).await;
+    }
     release_fixed_addresses(engine, cx, service, state).await?;
     state.set(member::RECREATED, true);
     replace::begin(state)?;
     let turn = switcher::prepare_start(shared, cx).await?;
-    stack.up(&model, &[suite], &[FORCE], limit).await?;
+    let options: &[&str] = match fate {
+        AnonymousVolumes::Keep => &[FORCE],
+        AnonymousVolumes::Drop => &[FORCE, "--renew-anon-volumes"],
+    };
+    stack.up(&model, &[suite], options, limit).await?;
     drop(turn);
     // They refer to the network stack of the old container, even if they are off.
     for sidecar in sidecars {

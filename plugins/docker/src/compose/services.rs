@@ -8,16 +8,17 @@ use banquet_macros::async_trait;
 use banquet_sdk::project_copy::ProjectCopy;
 use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Services, State};
 use banquet_sdk_tools::compose::Project;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::health::Subject;
-use super::isolation::{container_name, entries, escape, unescape};
+use super::isolation::{container_name, escape};
 use super::project_copy::ComposeCopy;
 use super::settings::{Settings, Update, docker_context, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::Stack;
+use super::startup::Startup;
 use super::stored_file::{read_file, require_file};
-use super::{creation, member, names, output, probe, replacement};
+use super::{creation, member, names, output, probe, replacement, secrets};
 use crate::containers::find;
 use crate::driver::Docker;
 use crate::engine::client::Engine;
@@ -46,6 +47,14 @@ impl ComposeServices {
 
     pub fn reach(&self) -> &Reach {
         &self.docker.shared.reach
+    }
+
+    pub fn startup<'a>(&'a self, engine: &'a Engine, cx: &'a Context) -> Startup<'a> {
+        Startup {
+            engine,
+            reach: self.reach(),
+            cx,
+        }
     }
 
     pub fn stack<'a>(
@@ -91,6 +100,14 @@ impl Services for ComposeServices {
         probe::recheck(&self.engine(cx, state).await?, &member::subject(cx, state)?).await
     }
 
+    async fn wait_for_listener(&self, cx: &Context, state: &State) -> Result<()> {
+        let engine = self.engine(cx, state).await?;
+        self.startup(&engine, cx)
+            .stays_closed(state)
+            .await
+            .map(drop)
+    }
+
     async fn read_output(
         &self,
         cx: &Context,
@@ -117,6 +134,7 @@ impl Services for ComposeServices {
         let stack = self.stack(cx, &engine, &cluster, &project);
         let updating = update_member(&stack, &settings, &update, state);
         let changes = cx.bounded("updating the service", updating).await?;
+        self.startup(&engine, cx).record_image_ports(state).await?;
         member::record_addresses(&engine, self.reach(), cx, state).await?;
         Ok(changes)
     }
@@ -147,35 +165,18 @@ impl Services for ComposeServices {
     async fn variables(&self, cx: &Context) -> Result<Value> {
         let settings: Settings = cx.config()?;
         if let Some(model) = read_file(cx)? {
-            return Ok(variables_of(&model, &settings));
+            return secrets::list_candidates(cx, &model);
         }
         let cluster = self.clusters.get(cx);
         let resolved = cluster.resolved(cx, settings.project(cx)?).await?;
-        Ok(variables_of(&resolved.model, &settings))
+        secrets::list_candidates(cx, &resolved.model)
     }
 
     async fn variables_after_update(&self, cx: &Context) -> Result<Value> {
         let (settings, cluster): (Settings, _) = (cx.config()?, self.clusters.get(cx));
         let resolved = cluster.resolve(cx, settings.project(cx)?).await?;
-        Ok(variables_of(&resolved.model, &settings))
+        secrets::list_candidates(cx, &resolved.model)
     }
-}
-
-/// The variables of all services. Those that the key `secrets` names get the name `secret`.
-fn variables_of(model: &Value, settings: &Settings) -> Value {
-    let of_service = |service: &Value| -> Vec<Value> {
-        let all = entries(&service["environment"]).chain(entries(&service["build"]["args"]));
-        let texts = all.filter_map(|(name, value)| Some((name, unescape(value.as_str()?))));
-        let (declared, others): (Vec<_>, Vec<_>) =
-            texts.partition(|it| settings.masked.contains(it.0));
-        let declared = declared
-            .into_iter()
-            .map(|(_, value)| json!({"secret": value}));
-        declared.chain([others.into_iter().collect()]).collect()
-    };
-    entries(&model["services"])
-        .flat_map(|(_, it)| of_service(it))
-        .collect()
 }
 
 /// Such a variable of the container would change how Compose itself runs.
@@ -196,15 +197,16 @@ async fn update_member(
     let suite = cx.identity.suite.as_str();
     let stored = require_file(cx)?;
     let old = member::subject(cx, state)?;
-    let old_id =
-        member::record_anonymous_volumes(engine, cx, &stored["services"][suite], state).await?;
+    let old_id = member::record_anonymous_volumes(engine, cx, &stored["services"][suite], state)
+        .await?
+        .and_then(|old| old.id);
     let had_ended = !matches!(
         old.health(engine).await?,
         Health::Ready | Health::NotReady(_)
     );
     let resolved = stack.cluster.resolve(cx, stack.project).await?;
     state.remove(member::RECREATED);
-    member::record_resources(cx, &resolved.model, state);
+    member::record_resources(cx, &resolved, state)?;
     state.checkpoint()?;
     let model = stack
         .define(&resolved, BTreeMap::new(), &[suite], |it| apply(update, it))

@@ -10,6 +10,7 @@ use tokio::sync::OnceCell;
 
 use super::health::Subject;
 use super::mounts::rewrite::replace_networks;
+use super::secrets;
 use super::settings::Settings;
 use crate::engine::client::lock;
 
@@ -59,7 +60,10 @@ impl Cluster {
     }
 
     pub async fn resolve(&self, cx: &Context, project: &Project) -> Result<Resolved> {
-        let (mut model, warnings) = self.program().await?.resolve(project, &cx.root).await?;
+        let program = self.program().await?;
+        let (mut model, warnings) = program.resolve(project, &cx.root).await?;
+        let values = program.read_secrets(project, &cx.root, &model).await?;
+        secrets::store_values(&mut model, values);
         replace_networks(&mut model, &cx.config::<Settings>()?.policy(cx)?);
         let outline = Outline::from_model(&model)?;
         Ok(Resolved {

@@ -4,29 +4,26 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Identity, Result, Stdin};
-use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::compose::{Outline, Project};
 use banquet_sdk_tools::{private, process};
 use serde_json::{Value, json};
+use tokio::process::Command;
 
 use super::explain::{self, StartError};
-use super::host_ports;
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
 use super::mounts::copies::Copies;
-use super::mounts::policy::Source;
-use super::mounts::rewrite::redirect_mounts;
+use super::mounts::placement::Placement;
+use super::mounts::policy::Policy;
+use super::mounts::rewrite::{convert_file_mounts, redirect_mounts};
 use super::progress::Progress;
 use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Resolved};
 use super::stored_file::{EXTENSION, FORMAT, file_path, read_file};
+use super::{host_ports, images, secrets};
 use crate::engine::client::{Engine, Engines};
 use crate::helper::Helpers;
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-
-fn read_copies(model: &Value) -> Copies {
-    let text = model[EXTENSION]["copies"].as_str().unwrap_or_default();
-    serde_json::from_str(&unescape(text)).unwrap_or_default()
-}
 
 /// The variables that lead Compose to `engine`.
 pub fn engine_variables(engines: &Engines, engine: &Engine, cx: &Context) -> Vec<(String, String)> {
@@ -74,23 +71,14 @@ impl Stack<'_> {
             run: run.unwrap_or(&self.cx.identity.run).to_owned(),
             ..self.cx.identity.clone()
         };
-        let (policy, mut copies) = (
-            self.cx.config::<Settings>()?.policy(self.cx)?,
-            read_copies(&stored),
-        );
-        let sources = policy.sources_to_copy(&resolved.outline);
-        copies
-            .add(
-                (self.engine, self.helpers),
-                self.cx,
-                &policy,
-                sources,
-                &resolved.model["volumes"],
-            )
+        let policy = self.cx.config::<Settings>()?.policy(self.cx)?;
+        let mut copies = Copies::read(&stored);
+        let mut private_model = self.copy_mounts(resolved, &policy, &mut copies).await?;
+        self.use_published_images(&mut private_model, &resolved.outline, members)
             .await?;
         let ports = host_ports::list_ports(&resolved.outline, policy.options.publishes_ports);
         let isolation = Isolation {
-            model: &redirect_mounts(&resolved.model, &policy, &copies),
+            model: &private_model,
             outline: &resolved.outline,
             identity: &identity,
             instances: &instances,
@@ -118,12 +106,77 @@ impl Stack<'_> {
             .map(|(suite, it)| (suite, escape(it)))
             .collect();
         model[EXTENSION] = json!({"format": FORMAT, "run": identity.run, "instances": instances});
-        if !copies.directory.is_empty() {
-            model[EXTENSION]["copies"] =
-                escape(&serde_json::to_string(&copies).map_err(std::io::Error::from)?).into();
-        }
+        copies.store(&mut model)?;
         private::replace(&file_path(self.cx), format!("{model:#}\n").as_bytes())?;
         Ok(model)
+    }
+
+    /// Completes `copies`, and returns the model with mounts that lead to them.
+    async fn copy_mounts(
+        &self,
+        resolved: &Resolved,
+        policy: &Policy,
+        copies: &mut Copies,
+    ) -> Result<Value> {
+        let mut model = resolved.model.clone();
+        convert_file_mounts(
+            &mut model,
+            policy,
+            &policy.sources_to_copy(&resolved.outline),
+        );
+        let mut placement = Placement {
+            engine: self.engine,
+            helpers: self.helpers,
+            cx: self.cx,
+            policy,
+            model: &model,
+            compose_has_subpaths: self.cluster.program().await?.supports_subpaths(),
+            copies,
+        };
+        placement.complete(&resolved.outline).await?;
+        Ok(redirect_mounts(&model, policy, copies))
+    }
+
+    /// Like Compose, it leaves a service to its `build` if its image cannot be pulled.
+    async fn use_published_images(
+        &self,
+        model: &mut Value,
+        outline: &Outline,
+        members: &[&str],
+    ) -> Result<()> {
+        let limit = self.cx.config::<Settings>()?.start_timeout();
+        for published in images::list_published(model) {
+            let exists = || async {
+                self.engine
+                    .asked
+                    .inspect_image(&published.image)
+                    .await
+                    .is_ok()
+            };
+            let is_needed = outline.members().any(|(service, member)| {
+                service.name == published.service && members.contains(&member)
+            });
+            if is_needed && !(published.accepts_local && exists().await) {
+                self.cx.note(format!("pulling {}", published.image)).await;
+                let command = self
+                    .cluster
+                    .program()
+                    .await?
+                    .command_with_files(self.project, &self.cx.root);
+                let arguments = [
+                    "pull",
+                    "--quiet",
+                    "--ignore-pull-failures",
+                    "--",
+                    &published.service,
+                ];
+                self.run_on_engine(command, &arguments, limit).await?;
+            }
+            if exists().await {
+                published.remove_build(model);
+            }
+        }
+        Ok(())
     }
 
     /// Builds the images of `members`, each once.
@@ -136,7 +189,12 @@ impl Stack<'_> {
                     .note(format!("building the image of {member}"))
                     .await;
                 let built = self
-                    .run(&["build", "--force-rm", "--"], &[member], BUILD_LIMIT)
+                    .run(
+                        model,
+                        &["build", "--force-rm", "--"],
+                        &[member],
+                        BUILD_LIMIT,
+                    )
                     .await;
                 if let Err(error) = built {
                     let error = error.while_doing(format!("build the service {member}"));
@@ -161,21 +219,17 @@ impl Stack<'_> {
             arguments.push("--no-deps");
         }
         arguments.push("--");
-        let started = self.run(&arguments, members, limit).await;
-        started.map_err(|error| {
-            let (mut failure, copies) = (
-                explain::failed_start(error, model, members, self.project),
-                read_copies(model),
-            );
-            if !copies.directory.is_empty() {
-                let prefix = Source::Path("/".into()).copy_in(&copies.directory);
-                failure.error.message = failure.error.message.replace(&prefix, "");
-            }
-            failure
-        })
+        let started = self.run(model, &arguments, members, limit).await;
+        started.map_err(|error| explain::failed_start(error, model, members, self.project))
     }
 
-    async fn run(&self, arguments: &[&str], services: &[&str], limit: Duration) -> Result<()> {
+    async fn run(
+        &self,
+        model: &Value,
+        arguments: &[&str],
+        services: &[&str],
+        limit: Duration,
+    ) -> Result<()> {
         let cx = self.cx;
         let mut command = self
             .cluster
@@ -183,7 +237,21 @@ impl Stack<'_> {
             .await?
             .command_for(self.project, &cx.root);
         command.args(["--project-name", &project_name(&cx.identity), "--file"]);
-        command.arg(file_path(cx)).args(arguments).args(services);
+        command
+            .arg(file_path(cx))
+            .envs(secrets::list_variables(model));
+        self.run_on_engine(command, &[arguments, services].concat(), limit)
+            .await
+    }
+
+    async fn run_on_engine(
+        &self,
+        mut command: Command,
+        arguments: &[&str],
+        limit: Duration,
+    ) -> Result<()> {
+        let cx = self.cx;
+        command.args(arguments);
         command.env_remove("DOCKER_CONTEXT");
         command.envs(engine_variables(self.engines, self.engine, cx));
         let progress = Progress::new(&*cx.output, &project_name(&cx.identity));

@@ -11,6 +11,8 @@ use serde_json::Value;
 pub const EXTENSION: &str = "x-kitchen";
 /// The version of that field. A file without one has version 1.
 pub const FORMAT: u64 = 1;
+/// The version of a file with private mounts. A reader of version 1 would copy them again.
+pub const FORMAT_WITH_COPIES: u64 = 2;
 
 /// The file is private, because it has the values of all variables.
 pub fn file_path(cx: &Context) -> PathBuf {
@@ -29,7 +31,7 @@ pub fn read_file(cx: &Context) -> Result<Option<Value>> {
         Error::machine(format!("{} is damaged: {error}", path.display()))
             .hint("Run `kitchen destroy`, and create the cluster again.")
     })?;
-    if model[EXTENSION]["format"].as_u64() > Some(FORMAT) {
+    if model[EXTENSION]["format"].as_u64() > Some(FORMAT_WITH_COPIES) {
         let message = format!("{} is from a newer kitchen", path.display());
         return Err(Error::new(ErrorKind::Config, message).hint("Use that version."));
     }

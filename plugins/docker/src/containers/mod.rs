@@ -1,5 +1,7 @@
 //! The life of a container, from its creation to its removal.
 
+pub(crate) mod anonymous_volumes;
+pub(crate) mod archive;
 pub(crate) mod binds;
 pub(crate) mod boot;
 pub(crate) mod chef_container;

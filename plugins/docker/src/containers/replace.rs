@@ -8,6 +8,7 @@ use bollard::models::{ContainerInspectResponse, HostConfig};
 use serde_json::json;
 
 use crate::config::settings::Settings;
+use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::containers::{find, labels, remove, volume_marker};
 use crate::engine::client::{Engine, SETTLE, appearing};
 
@@ -33,11 +34,12 @@ pub fn finish(state: &mut State) -> Result<()> {
     state.checkpoint()
 }
 
-/// Removes the container of the state, and keeps its volumes.
+/// Removes the container of the state. Even the volumes that it drops stay until `destroy`.
 pub async fn remove_old(
     engine: &Engine,
     cx: &Context,
     settings: &Settings,
+    fate: AnonymousVolumes,
     state: &mut State,
 ) -> Result<()> {
     if let (None, Some(name)) = (state.get(find::ID), state.str(find::NAME)) {
@@ -57,10 +59,14 @@ pub async fn remove_old(
         }
         let mut volumes = inherited(state);
         volumes.extend(anonymous_volumes(engine, settings, &found).await?);
+        fate.announce(engine, cx, &found, &volumes).await;
         state.set(INHERITED, json!(volumes));
         volume_marker::create(engine, cx, state, &Vec::from_iter(volumes.into_values())).await?;
         begin(state)?;
         remove::remove_without_volumes(engine, cx, &found.id.unwrap_or_default()).await?;
+    }
+    if fate == AnonymousVolumes::Drop {
+        state.remove(INHERITED);
     }
     state.remove(find::ID);
     begin(state)

@@ -1,6 +1,5 @@
 //! The settings of helpers that have one task, and are not shared.
 
-use banquet_helper::copy_protocol::Transfer;
 use bollard::models::{ContainerCreateBody, HostConfig, Mount};
 
 use super::launch::{Site, base_config, host_config};
@@ -13,10 +12,10 @@ pub enum Task<'a> {
     Placeholder { network: &'a str, is_lasting: bool },
     /// Holds the packets of an nftables chain in a member's network stack. It outlives this process.
     Holder { site: &'a Site, chain: &'a str },
-    /// Copies files of any owner between its mounts.
-    Copy {
+    /// Copies, describes or removes files of any owner in its mounts.
+    Files {
         mounts: &'a [Mount],
-        transfers: &'a [Transfer],
+        arguments: &'a [String],
     },
 }
 
@@ -34,13 +33,8 @@ impl Task<'_> {
                     ..ContainerCreateBody::default()
                 }
             }
-            Self::Copy { mounts, transfers } => ContainerCreateBody {
-                cmd: Some(
-                    ["copy".into()]
-                        .into_iter()
-                        .chain(transfers.iter().flat_map(Transfer::to_arguments))
-                        .collect(),
-                ),
+            Self::Files { mounts, arguments } => ContainerCreateBody {
+                cmd: Some(arguments.into()),
                 stdin_once: Some(true),
                 network_disabled: Some(true),
                 host_config: Some(HostConfig {
@@ -48,9 +42,16 @@ impl Task<'_> {
                     network_mode: Some("none".into()),
                     userns_mode: Some("host".into()),
                     cap_add: Some(
-                        ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "SETFCAP"]
-                            .map(String::from)
-                            .into(),
+                        [
+                            "CHOWN",
+                            "DAC_OVERRIDE",
+                            "FOWNER",
+                            "FSETID",
+                            "SETFCAP",
+                            "SETUID",
+                        ]
+                        .map(String::from)
+                        .into(),
                     ),
                     // Otherwise SELinux would demand new labels on the user's files.
                     security_opt: Some(vec!["label=disable".into()]),

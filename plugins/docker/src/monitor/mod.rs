@@ -3,4 +3,4 @@
 
 mod container;
 pub(crate) mod ending;
-mod network;
+pub(crate) mod network;

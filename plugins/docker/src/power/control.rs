@@ -8,6 +8,7 @@ use banquet_sdk::power_control::{PowerControl, PowerFeature, Shutdown};
 use banquet_sdk::{Context, Error, Result, State};
 
 use super::placeholders;
+use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::containers::replace;
 use crate::driver::Docker;
 use crate::helper;
@@ -72,6 +73,27 @@ impl PowerControl for Docker {
     }
 
     async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
+        self.replace_container(cx, state, AnonymousVolumes::Keep)
+            .await
+    }
+
+    async fn recreate_without_anonymous_volumes(
+        &self,
+        cx: &Context,
+        state: &mut State,
+    ) -> Result<()> {
+        self.replace_container(cx, state, AnonymousVolumes::Drop)
+            .await
+    }
+}
+
+impl Docker {
+    async fn replace_container(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        fate: AnonymousVolumes,
+    ) -> Result<()> {
         let (spec, engine) = (self.settings(cx)?, self.connect(cx, state).await?);
         let mut fixed = Vec::new();
         for network in spec.more_networks.iter().chain([&spec.first_network]) {
@@ -82,7 +104,7 @@ impl PowerControl for Docker {
             spec.check()?;
             placeholders::release(&engine, cx, state, &fixed).await?;
             helper::remove_all_but(&engine, cx, &placeholders::stored_names(state)).await?;
-            replace::remove_old(&engine, cx, &spec, state).await?;
+            replace::remove_old(&engine, cx, &spec, fate, state).await?;
             let _turn = super::switcher::prepare_start(&self.shared, cx).await?;
             self.starter(&engine, cx).make(spec, state, None).await?;
             replace::finish(state)

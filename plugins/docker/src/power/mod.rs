@@ -7,7 +7,7 @@ mod free_addresses;
 mod last_addresses;
 mod main_process;
 pub(crate) mod placeholders;
-mod processes;
+pub(crate) mod processes;
 mod shutdown;
 mod silence;
 pub(crate) mod switcher;

@@ -108,6 +108,17 @@ impl Tree {
         }
     }
 
+    /// Whether a shell runs a script that `command` names.
+    pub fn runs_script(&self, command: &[String]) -> bool {
+        let words = command.iter().filter(|word| !word.starts_with('-'));
+        let mut scripts =
+            words.filter(|word| !SHELLS.contains(&word.rsplit('/').next().unwrap_or(word)));
+        scripts.any(|script| {
+            let mut shells = self.entries.iter().filter(|entry| entry.is_one_of(&SHELLS));
+            shells.any(|shell| shell.command_line.contains(script))
+        })
+    }
+
     /// The processes that the first one would not shut down: those of commands, and those that it has
     /// only adopted.
     pub fn background(&self) -> Vec<&Entry> {

@@ -110,7 +110,7 @@ impl Switcher<'_> {
         Ok((member, turn))
     }
 
-    async fn repair(&self, state: &mut State) -> Result<()> {
+    pub async fn repair(&self, state: &mut State) -> Result<()> {
         if state.get(SILENCED).is_some() {
             self.kill(state).await?;
         }

@@ -6,6 +6,9 @@ use super::handles::{FaultTarget, Machine};
 use crate::outcome::Failure;
 use crate::run::fault::switch::{self, Switch};
 use crate::run::fault::{power, recreation, restarts, shutdown};
+use crate::run::services::health::is_service;
+
+const START: Switch = Switch::Power(Power::Start);
 
 impl FaultTarget<'_> {
     pub async fn kill_silently(&self) -> Result<(), Failure> {
@@ -34,7 +37,7 @@ impl FaultTarget<'_> {
     pub async fn boot(&self, new_address: bool) -> Result<(), Failure> {
         // What runs on it may change its state until it has ended.
         let _busy = self.machine.job.exclude_actions(self.machine.member).await;
-        self.start(new_address).await
+        self.start(START, new_address).await
     }
 
     pub async fn reboot(&self, must_be_graceful: bool, new_address: bool) -> Result<(), Failure> {
@@ -46,29 +49,48 @@ impl FaultTarget<'_> {
             return power::on(job, member, Switch::Power(Power::Reboot), scope).await;
         }
         self.shut_down(must_be_graceful).await?;
-        self.start(new_address).await
+        let switch = if is_service(job, member) {
+            Switch::Restart
+        } else {
+            START
+        };
+        self.start(switch, new_address).await
     }
 
     /// The new machine is converged when its faults of power are struck off.
-    pub async fn recreate(&self, must_be_graceful: bool, converges: bool) -> Result<(), Failure> {
+    pub async fn recreate(
+        &self,
+        must_be_graceful: bool,
+        converges: bool,
+        drops_anonymous_volumes: bool,
+    ) -> Result<(), Failure> {
         let Machine { job, member, .. } = self.machine;
         let _busy = job.exclude_actions(member).await;
         if !recreation::needs_machine(member) {
             self.shut_down(must_be_graceful).await?;
         }
-        recreation::begin(job, member, converges)?;
-        self.start(false).await
+        recreation::begin(job, member, converges, drops_anonymous_volumes)?;
+        self.start(START, false).await
     }
 
     /// Also does what earlier steps have left for the member's return: a replacement, or a move.
-    async fn start(&self, new_address: bool) -> Result<(), Failure> {
+    async fn start(&self, switch: Switch, new_address: bool) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
         let silences = job.ledger.silences(&member.instance.name);
         let moves = new_address || silences.iter().any(|entry| entry.fault.changes_address());
         if recreation::needs_machine(member) {
-            power::on(job, member, Switch::Recreate, scope).await?;
+            let drops_anonymous_volumes = recreation::drops_anonymous_volumes(member);
+            power::on(
+                job,
+                member,
+                Switch::Recreate {
+                    drops_anonymous_volumes,
+                },
+                scope,
+            )
+            .await?;
             recreation::mark_replaced(member)?;
             Box::pin(restarts::track_new_service(job, member, scope)).await?;
             if !moves {
@@ -76,7 +98,7 @@ impl FaultTarget<'_> {
             }
         }
         if !moves {
-            return power::on(job, member, Switch::Power(Power::Start), scope).await;
+            return power::on(job, member, switch, scope).await;
         }
         // It runs after a replacement, or if a crash has left its fault in the ledger.
         if power::status(job, member, scope).await? != Status::Stopped {

@@ -196,7 +196,7 @@ pub(super) async fn reopen_recreations(
             );
             job.ledger.note(&text, state::OFF, groups)?;
             powered(job, member, Power::Stop, scope).await?;
-            recreation::begin(job, member, true)?;
+            recreation::begin(job, member, true, false)?;
         }
     }
     Ok(())
@@ -211,7 +211,7 @@ pub(in crate::run) async fn on(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let before = member.state();
-    if matches!(switch, Switch::StartAtNewAddress | Switch::Recreate) {
+    if matches!(switch, Switch::StartAtNewAddress | Switch::Recreate { .. }) {
         // Stored first, so that the peers are also told after a crash.
         job.ledger.set_all_heard(false)?;
     }

@@ -24,11 +24,17 @@ use crate::state::{Site, made_with};
 
 /// Key of the state: the driver has yet to replace the machine.
 const NEEDS_MACHINE: &str = "recreate_machine";
+/// A value of that key, in place of `true`.
+const WITHOUT_ANONYMOUS_VOLUMES: &str = "without_anonymous_volumes";
 /// Key of the state: the new machine is not set up yet. The value is the last action of the old one.
 const NEEDS_SETUP: &str = "recreate_setup";
 
 pub(in crate::run) fn needs_machine(member: &Member) -> bool {
     member.state().get(NEEDS_MACHINE).is_some()
+}
+
+pub(in crate::run) fn drops_anonymous_volumes(member: &Member) -> bool {
+    member.state().str(NEEDS_MACHINE) == Some(WITHOUT_ANONYMOUS_VOLUMES)
 }
 
 pub(super) fn needs_setup(member: &Member) -> bool {
@@ -40,13 +46,18 @@ pub(in crate::run) fn begin(
     job: &Job<'_>,
     member: &Member,
     converges: bool,
+    drops_anonymous_volumes: bool,
 ) -> Result<(), Failure> {
     if let Some(requested) = RequestedFaults::current() {
         requested.add_recreated(&member.instance.name);
     }
     let mut state = member.state();
     let created = job.task.table.create.form.word;
-    state.set(NEEDS_MACHINE, true);
+    if drops_anonymous_volumes {
+        state.set(NEEDS_MACHINE, WITHOUT_ANONYMOUS_VOLUMES);
+    } else {
+        state.set(NEEDS_MACHINE, true);
+    }
     if !converges {
         job.converges.forget(&member.instance.suite);
         state.set(NEEDS_SETUP, created);

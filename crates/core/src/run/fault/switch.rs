@@ -17,7 +17,11 @@ pub(in crate::run) enum Switch {
     ShutDown,
     SilentKill,
     StartAtNewAddress,
-    Recreate,
+    /// The start in the reboot of a service, which runs fewer hooks than a plain one.
+    Restart,
+    Recreate {
+        drops_anonymous_volumes: bool,
+    },
 }
 
 impl Switch {
@@ -27,7 +31,7 @@ impl Switch {
             Self::Power(power) => power,
             Self::ShutDown => Power::Stop,
             Self::SilentKill => Power::Kill,
-            Self::StartAtNewAddress | Self::Recreate => Power::Start,
+            Self::StartAtNewAddress | Self::Restart | Self::Recreate { .. } => Power::Start,
         }
     }
 
@@ -39,6 +43,7 @@ impl Switch {
     ) -> Result<Option<Shutdown>, Error> {
         match (self, driver.as_power_control()) {
             (Self::Power(power), _) => driver.power(cx, state, power).await?,
+            (Self::Restart, _) => driver.power(cx, state, Power::Reboot).await?,
             (_, None) => return Err(Error::unsupported("the driver does not support this fault")),
             (Self::ShutDown, Some(control)) => return control.shut_down(cx, state).await,
             (Self::SilentKill, Some(control)) => control.kill_silently(cx, state).await?,
@@ -46,8 +51,19 @@ impl Switch {
                 control.start_at_new_address(cx, state).await?;
                 state.checkpoint()?;
             }
-            (Self::Recreate, Some(control)) => {
-                control.recreate(cx, state).await?;
+            (
+                Self::Recreate {
+                    drops_anonymous_volumes,
+                },
+                Some(control),
+            ) => {
+                if drops_anonymous_volumes {
+                    control
+                        .recreate_without_anonymous_volumes(cx, state)
+                        .await?;
+                } else {
+                    control.recreate(cx, state).await?;
+                }
                 state.checkpoint()?;
             }
         }

@@ -131,6 +131,15 @@ impl Member {
         Some(current.get("last_action")?.as_str()?.to_owned())
     }
 
+    /// The TCP ports that the image of a service exposes.
+    pub fn image_ports(&self) -> Vec<u16> {
+        let ports = self
+            .state()
+            .get(banquet_sdk::project_copy::IMAGE_PORTS)
+            .cloned();
+        serde_json::from_value(ports.unwrap_or_default()).unwrap_or_default()
+    }
+
     /// The instance as its machine was made, where the configuration says otherwise now.
     pub fn as_made(&self, plugins: &dyn Plugins) -> Option<Arc<Instance>> {
         as_made(&self.instance, Maker::of(&self.store.current()), plugins)

@@ -1,6 +1,6 @@
 //! The members of a job, found by name and suite, and what all of them know of each other.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::{Peer, Peers, Target};
@@ -10,7 +10,7 @@ use super::member::Member;
 use crate::event::Cause;
 use crate::matrix::Instance;
 use crate::outcome::Failure;
-use crate::plan::NamedPorts;
+use crate::plan::{MemberPort, NamedPorts};
 
 /// The machines of a cluster, or one instance alone.
 pub(crate) struct Members {
@@ -124,7 +124,21 @@ impl Members {
         let mut environment = peers.environment();
         environment.insert(no_proxy::HOSTS.into(), no_proxy::list_hosts(&members));
         environment.extend(self.named_ports.variables(peers));
+        environment.extend(NamedPorts(self.list_image_ports()).variables(peers));
         Arc::new(environment)
+    }
+
+    /// The ports that only the images of services name, as far as the limit of named ports allows.
+    pub fn list_image_ports(&self) -> BTreeSet<MemberPort> {
+        let services = self
+            .all
+            .iter()
+            .filter(|member| member.instance.is_compose_service());
+        let ports = services.flat_map(|member| {
+            let numbers = member.image_ports().into_iter();
+            numbers.map(|number| (member.instance.suite.clone(), number))
+        });
+        NamedPorts(self.named_ports.0.clone()).add(ports)
     }
 
     /// What all know of the living members since the last [`look_around`](Self::look_around).

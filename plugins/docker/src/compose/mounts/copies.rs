@@ -1,105 +1,127 @@
-//! The volume with the copies of a cluster, and the record of its contents.
+//! The record of a cluster's copies, in its stored Compose file.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::Path;
 
-use banquet_sdk::{Context, Result};
-use bollard::models::VolumeCreateRequest;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
-use super::policy::{Policy, Source};
-use super::sharing::{describe_source, find_user, list_foreign_containers};
-use super::transfer::Transfers;
-use crate::compose::isolation::resource_name;
-use crate::containers::labels;
-use crate::engine::client::Engine;
-use crate::helper::Helpers;
-
-/// Its name within the cluster.
-pub const VOLUME: &str = "kitchen-private-mounts";
+use super::policy::{Source, join};
+use crate::compose::isolation::{escape, unescape};
+use crate::compose::stored_file::{EXTENSION, FORMAT_WITH_COPIES};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Copies {
-    /// The directory of the volume on the engine's machine.
-    pub directory: String,
-    /// The sources whose copy is complete, or that did not exist.
-    pub copied: BTreeSet<Source>,
+    pub complete: Vec<PrivateCopy>,
     /// The sources that are sockets or devices on the engine's machine.
     pub special: BTreeSet<Source>,
 }
 
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PrivateCopy {
+    pub source: Source,
+    pub place: Place,
+    /// The paths in it that are ready to be mounted.
+    pub parts: BTreeSet<String>,
+}
+
+/// The source of a mount.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Place {
+    Volume { name: String, subpath: String },
+    Path(String),
+}
+
+/// Version 1 had all copies below one directory of the engine.
+#[derive(Default, Deserialize)]
+struct FirstVersion {
+    directory: String,
+    copied: Vec<Source>,
+}
+
 impl Copies {
-    /// The path of the copy of `source`, which may be a part of a larger one.
-    pub fn locate(&self, source: &Source) -> Option<String> {
-        self.copied
-            .iter()
-            .any(|it| it.contains(source))
-            .then(|| source.copy_in(&self.directory))
+    pub fn read(model: &Value) -> Self {
+        let text = unescape(model[EXTENSION]["copies"].as_str().unwrap_or_default());
+        let mut copies: Self = serde_json::from_str(&text).unwrap_or_default();
+        let FirstVersion { directory, copied } = serde_json::from_str(&text).unwrap_or_default();
+        for source in copied {
+            let place = Place::Path(match &source {
+                Source::Path(path) => join(&format!("{directory}/paths"), path),
+                Source::Volume(name) => format!("{directory}/volumes/{name}"),
+                Source::Device(key) => format!("{directory}/devices/{key}"),
+            });
+            copies.complete.push(PrivateCopy {
+                source,
+                place,
+                parts: BTreeSet::new(),
+            });
+        }
+        copies
     }
 
-    /// Copies those of `sources` that have no copy yet. `volumes` is that key of the user's model.
-    pub async fn add(
-        &mut self,
-        (engine, helpers): (&Engine, &Helpers),
-        cx: &Context,
-        policy: &Policy,
-        mut sources: Vec<Source>,
-        volumes: &serde_json::Value,
-    ) -> Result<()> {
-        sources.retain(|it| self.locate(it).is_none() && !self.special.contains(it));
-        if sources.is_empty() {
-            return Ok(());
+    pub fn store(&self, model: &mut Value) -> std::io::Result<()> {
+        if !self.complete.is_empty() || !self.special.is_empty() {
+            model[EXTENSION]["format"] = FORMAT_WITH_COPIES.into();
+            model[EXTENSION]["copies"] = escape(&serde_json::to_string(self)?).into();
         }
-        let request = VolumeCreateRequest {
-            name: Some(resource_name(&cx.identity, VOLUME)),
-            labels: Some(labels::of_cluster(&cx.identity)),
-            ..VolumeCreateRequest::default()
-        };
-        let volume = match engine
-            .asked
-            .inspect_volume(&resource_name(&cx.identity, VOLUME))
-            .await
-        {
-            Ok(volume) => volume,
-            Err(_) => engine
-                .docker
-                .create_volume(request)
-                .await
-                .map_err(engine.doing("create the volume for private mounts"))?,
-        };
-        let containers = list_foreign_containers(engine).await?;
-        for source in &sources {
-            let user = find_user(policy, source, &containers);
-            let caveat = user
-                .map(|it| format!("; the container {it} uses it, so the copy may be inconsistent"));
-            cx.note(format!(
-                "copying {}{}",
-                describe_source(policy, source),
-                caveat.unwrap_or_default()
-            ))
-            .await;
-        }
-        let earlier = self
-            .copied
-            .iter()
-            .filter_map(Source::path)
-            .map(PathBuf::from);
-        let excluded = earlier
-            .chain(policy.listed_paths())
-            .chain([policy.resolve(&cx.kitchen_dir)])
-            .collect();
-        let transfers = Transfers {
-            engine,
-            cx,
-            volume: &volume,
-            volumes,
-            excluded,
-        };
-        self.special.extend(transfers.run(helpers, &sources).await?);
-        self.copied
-            .extend(sources.into_iter().filter(|it| !self.special.contains(it)));
-        self.directory = volume.mountpoint;
         Ok(())
+    }
+
+    /// The place of the copy of `source`, which may be a part of a larger one. An upgrade can add a copy
+    /// around an earlier one, so the innermost counts.
+    pub fn locate(&self, source: &Source) -> Option<Place> {
+        let around = self
+            .complete
+            .iter()
+            .filter(|copy| copy.source.contains(source));
+        let copy = around.max_by_key(|copy| &copy.source)?;
+        Some(copy.place.join(&copy.source.find_part(source)?))
+    }
+}
+
+impl Place {
+    pub fn join(&self, part: &str) -> Self {
+        match self {
+            Self::Path(path) => Self::Path(join(path, Path::new(part))),
+            Self::Volume { name, subpath } => Self::Volume {
+                name: name.clone(),
+                subpath: format!("{subpath}/{part}").trim_matches('/').into(),
+            },
+        }
+    }
+
+    /// A mount for the engine's API. Unlike a bind of Compose, it never creates its source.
+    pub fn describe_mount(&self, target: &str) -> Value {
+        match self {
+            Self::Path(path) => json!({"Type": "bind", "Source": path, "Target": target}),
+            Self::Volume { name, subpath } => json!({
+                "Type": "volume", "Source": name, "Target": target,
+                "VolumeOptions": {"NoCopy": true, "Subpath": (!subpath.is_empty()).then_some(subpath)},
+            }),
+        }
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn copies_of_version_1_stay_in_their_place() {
+        let stored =
+            r#"{"directory":"/v","copied":[{"path":"/shop/app"},{"volume":"db"}],"special":[]}"#;
+        let mut model = json!({EXTENSION: {"format": 1, "copies": stored}});
+        Copies::read(&model).store(&mut model).unwrap();
+        for (source, path) in [
+            (Source::Path("/shop/app/x".into()), "/v/paths/shop/app/x"),
+            (Source::Volume("db".into()), "/v/volumes/db"),
+        ] {
+            assert_eq!(
+                Copies::read(&model).locate(&source),
+                Some(Place::Path(path.into()))
+            );
+        }
     }
 }

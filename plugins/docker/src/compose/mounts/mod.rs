@@ -1,13 +1,20 @@
 //! Keeps a cluster from writing to the user's data.
 //!
-//! All copies are in one volume of the cluster, each below its original path. So services that share
-//! a path, or a part of it, also share its copy, and the copies go with the cluster's other volumes.
+//! Each source gets one copy, so services that share a path, or a part of it, also share its copy.
 //!
-//! `policy` decides what is copied, and `sharing` describes the rest. `copies` makes the copies with
-//! `transfer`, and `rewrite` leads the mounts to them.
+//! `policy` decides what is copied, and `sharing` describes the rest. `requests` lists what the services
+//! mount, and `placement` finds a place for each copy: a volume, or a directory of the `workstation`. It
+//! fills that with `transfer`, and runs the `check`. `copies` is the record, with which `rewrite` leads
+//! the mounts to the copies.
 
+mod check;
 pub mod copies;
+mod file_helper;
+pub mod placement;
 pub mod policy;
+mod requests;
 pub mod rewrite;
 pub mod sharing;
 mod transfer;
+mod users;
+pub mod workstation;

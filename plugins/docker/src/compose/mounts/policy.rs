@@ -8,6 +8,7 @@ use banquet_sdk_tools::compose::{CopyOptions, Outline, Storage};
 use banquet_sdk_tools::files::{locate, normalize};
 use banquet_sdk_tools::os;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 /// A copy of these would be useless, or would contain itself.
 const SYSTEM_DIRECTORIES: [&str; 5] = ["/", "/run", "/var", "/var/lib", "/var/run"];
@@ -32,13 +33,26 @@ pub enum Source {
 }
 
 impl Source {
-    /// The place of its copy below `directory`, which is on the engine's machine.
-    pub fn copy_in(&self, directory: &str) -> String {
-        match self {
-            Self::Path(path) => join(&format!("{directory}/paths"), path),
-            Self::Volume(name) => format!("{directory}/volumes/{name}"),
-            Self::Device(key) => format!("{directory}/devices/{key}"),
+    /// The name of its copy within the cluster.
+    pub fn copy_name(&self) -> String {
+        let text = match self {
+            Self::Path(path) => path.to_string_lossy().into_owned(),
+            Self::Volume(name) => format!("volume {name}"),
+            Self::Device(key) => format!("device {key}"),
+        };
+        format!(
+            "kitchen-copy-{}",
+            &blake3::hash(text.as_bytes()).to_hex()[..12]
+        )
+    }
+
+    /// The path of `other` within this source, as Linux writes it. It is empty for the source itself.
+    pub fn find_part(&self, other: &Self) -> Option<String> {
+        if self == other {
+            return Some(String::new());
         }
+        let inner = other.path()?.strip_prefix(self.path()?).ok()?;
+        Some(join("", inner).trim_start_matches('/').into())
     }
 
     pub fn path(&self) -> Option<&Path> {
@@ -49,11 +63,7 @@ impl Source {
     }
 
     pub fn contains(&self, other: &Self) -> bool {
-        self == other
-            || self
-                .path()
-                .zip(other.path())
-                .is_some_and(|(own, other)| other.starts_with(own))
+        self.find_part(other).is_some()
     }
 }
 
@@ -111,7 +121,7 @@ impl Policy {
         }
     }
 
-    /// Resolves an entry of `shared`. Returns None for the name of a volume, network or container.
+    /// Resolves an entry of `shared` or `empty`. Returns None for the name of a volume, network or container.
     pub fn path_of_entry(&self, entry: &str) -> Option<PathBuf> {
         let is_path = entry.starts_with(['.', '~']) || entry.contains(['/', '\\']);
         is_path.then(|| self.resolve(&locate(entry, &self.directory)))
@@ -129,6 +139,29 @@ impl Policy {
             .shared
             .iter()
             .any(|it| names.contains(&it.as_str()))
+    }
+
+    /// The sources that an `entry` of `shared` or `empty` means.
+    pub fn resolve_entry(&self, entry: &str, outline: &Outline) -> Vec<Source> {
+        if let Some(path) = self.path_of_entry(entry) {
+            return vec![Source::Path(path)];
+        }
+        let all = outline
+            .services
+            .iter()
+            .flat_map(|service| &service.writable_storage);
+        all.filter(|storage| names_of(storage).contains(&entry))
+            .filter_map(|storage| self.source(storage))
+            .collect()
+    }
+
+    /// The source of `mount`, unless that must stay as it is.
+    pub fn find_private_source(&self, mount: &Value, model: &Value) -> Option<Source> {
+        let storage = Storage::of_mount(mount, model)?;
+        if self.treatment(&storage) != Treatment::Copied {
+            return None;
+        }
+        self.source(&storage)
     }
 
     pub fn treatment(&self, storage: &Storage) -> Treatment {

@@ -1,12 +1,11 @@
 //! Leads the mounts and the external networks of a model to the cluster's own.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use banquet_sdk_tools::compose::Storage;
 use serde_json::{Map, Value, json};
 
-use super::copies::Copies;
-use super::policy::{Policy, Source, Treatment, join, names_of};
+use super::copies::{Copies, Place};
+use super::policy::{Policy, Source, join};
 use crate::compose::isolation::{entries, escape, items, unescape};
 
 /// Makes the external networks ordinary ones, unless they stay shared.
@@ -20,7 +19,7 @@ pub fn replace_networks(model: &mut Value, policy: &Policy) {
             .filter(is_replaced)
             .map(|it| it.0.clone()),
     ) {
-        model["networks"][&key] = json!({});
+        model["networks"][&key] = json!({"name": model["networks"][&key]["name"]});
         let services = model["services"]
             .as_object_mut()
             .into_iter()
@@ -34,79 +33,150 @@ pub fn replace_networks(model: &mut Value, policy: &Policy) {
     }
 }
 
+/// Compose mounts the `file` of a secret or a config. If a service can write to that file, this makes it
+/// an ordinary mount, which gets the copy.
+pub fn convert_file_mounts(model: &mut Value, policy: &Policy, copied: &[Source]) {
+    for (kind, directory) in [("secrets", "/run/secrets"), ("configs", "")] {
+        let definitions = model[kind].clone();
+        let convert = |used: &Value| {
+            let key = used["source"].as_str()?;
+            let file = definitions[key]["file"].as_str()?;
+            let source = Source::Path(policy.resolve(Path::new(&unescape(file))));
+            copied.iter().find(|outer| outer.contains(&source))?;
+            let mut target = used["target"].as_str().unwrap_or(key).to_owned();
+            if !target.starts_with('/') {
+                target = format!("{directory}/{target}");
+            }
+            Some(json!({
+                "type": "bind", "source": file, "target": target,
+                "read_only": true, "bind": {"create_host_path": false},
+            }))
+        };
+        for (_, service) in model["services"].as_object_mut().into_iter().flatten() {
+            let mut mounts: Vec<Value> = items(&service[kind]).filter_map(convert).collect();
+            if mounts.is_empty() {
+                continue;
+            }
+            service[kind] = items(&service[kind])
+                .filter(|used| convert(used).is_none())
+                .cloned()
+                .collect();
+            mounts.retain(|mount| {
+                items(&service["volumes"]).all(|other| other["target"] != mount["target"])
+            });
+            service["volumes"] = items(&service["volumes"]).cloned().chain(mounts).collect();
+        }
+    }
+}
+
 /// Read-only mounts get the copies too, so that a service sees what another one writes.
 pub fn redirect_mounts(original: &Value, policy: &Policy, copies: &Copies) -> Value {
     let mut model = original.clone();
-    for (name, service) in entries(&original["services"]).filter(|(_, it)| it["volumes"].is_array())
-    {
-        let mut mounts = Vec::from_iter(items(&service["volumes"]).cloned());
+    for (name, service) in entries(&original["services"]) {
+        let mut mounts: Vec<Value> = items(&service["volumes"]).cloned().collect();
         for (index, mount) in items(&service["volumes"]).enumerate() {
-            let storage = Storage::of_mount(mount, original)
-                .filter(|it| policy.treatment(it) == Treatment::Copied);
-            let Some((source, storage)) = storage.and_then(|it| Some((policy.source(&it)?, it)))
-            else {
+            let Some(source) = policy.find_private_source(mount, original) else {
                 continue;
             };
-            match (copies.locate(&source), names_of(&storage).first()) {
-                (Some(copy), Some(key)) => {
-                    model["volumes"][key] = json!({"driver_opts": {"type": "none", "o": "bind", "device": escape(&copy)}});
+            match copies.locate(&source) {
+                Some(place) if mount["type"] == "volume" => {
+                    redirect_volume(&mut mounts[index], &place, &mut model)
                 }
-                (Some(copy), None) => redirect_bind(&mut mounts[index], &copy),
-                (None, _) => {}
+                Some(place) => redirect_bind(&mut mounts[index], &place, &mut model),
+                None => {}
             }
-            for (path, replacement) in list_exceptions(&source, policy, copies) {
-                let inner = source.path().and_then(|it| path.strip_prefix(it).ok());
-                add_inner_mount(&mut mounts, mount, inner, &replacement);
+            for (part, place) in list_exceptions(&source, policy, copies) {
+                if let Some(mut inner) = plan_inner_mount(&mounts, mount, &part) {
+                    redirect_bind(&mut inner, &place, &mut model);
+                    mounts.push(inner);
+                }
             }
         }
-        model["services"][name]["volumes"] = mounts.into();
+        if !mounts.is_empty() {
+            model["services"][name]["volumes"] = mounts.into();
+        }
     }
     model
 }
 
-fn redirect_bind(mount: &mut Value, copy: &str) {
-    mount["source"] = escape(copy).into();
-    // The engine refuses most kinds of propagation below its own directory.
-    if let Some(options) = mount.get_mut("bind").and_then(Value::as_object_mut) {
-        options.remove("propagation");
+/// The volume keeps its key, so that `compose run -v KEY:PATH` gets the copy too.
+fn redirect_volume(mount: &mut Value, place: &Place, model: &mut Value) {
+    let key = mount["source"].as_str().unwrap_or_default();
+    model["volumes"][key] = match place {
+        Place::Path(path) => {
+            json!({"driver_opts": {"type": "none", "o": "bind", "device": escape(path)}})
+        }
+        Place::Volume { name, .. } => json!({"name": name, "external": true}),
+    };
+    let written = unescape(mount["volume"]["subpath"].as_str().unwrap_or_default());
+    set_subpath(mount, &place.join(&written));
+}
+
+fn redirect_bind(mount: &mut Value, place: &Place, model: &mut Value) {
+    match place {
+        Place::Path(path) => {
+            mount["source"] = escape(path).into();
+            // The engine refuses most kinds of propagation below its own directory.
+            if let Some(options) = mount.get_mut("bind").and_then(Value::as_object_mut) {
+                options.remove("propagation");
+            }
+        }
+        Place::Volume { name, .. } => {
+            model["volumes"][name] = json!({"name": name, "external": true});
+            // Without `nocopy`, the engine fills an empty volume from the image.
+            *mount = json!({
+                "type": "volume", "source": name, "target": mount["target"],
+                "read_only": mount["read_only"] == true, "volume": {"nocopy": true},
+            });
+            set_subpath(mount, place);
+        }
     }
 }
 
-/// The paths that are treated otherwise than `source`, each with what to mount for it.
-fn list_exceptions(source: &Source, policy: &Policy, copies: &Copies) -> Vec<(PathBuf, String)> {
-    let shared = policy
-        .listed_paths()
-        .filter(|it| copies.locate(&Source::Path(it.clone())).is_some());
-    let shared = shared.map(|it| (it.clone(), it.to_string_lossy().into_owned()));
-    if copies.locate(source).is_some() {
-        return shared.collect();
+fn set_subpath(mount: &mut Value, place: &Place) {
+    if let Place::Volume { subpath, .. } = place
+        && !subpath.is_empty()
+    {
+        mount["volume"]["subpath"] = escape(subpath).into();
     }
-    // A read-only mount cannot get new mount points.
+}
+
+/// The parts of `source` that are treated otherwise, each with what to mount for it.
+fn list_exceptions(source: &Source, policy: &Policy, copies: &Copies) -> Vec<(String, Place)> {
+    let shared = policy.listed_paths().map(|path| {
+        let place = Place::Path(path.to_string_lossy().into());
+        (Source::Path(path), place)
+    });
+    let shared = shared.filter(|(inner, _)| copies.locate(inner).is_some());
     let copied = copies
-        .copied
+        .complete
         .iter()
-        .filter_map(|it| Some((it.path()?.to_owned(), copies.locate(it)?)));
+        .map(|copy| (copy.source.clone(), copy.place.clone()));
+    let is_copied = copies.locate(source).is_some();
     copied
         .chain(shared)
-        .filter(|(path, _)| path.exists())
+        // A read-only mount cannot get new mount points.
+        .filter(|(inner, _)| {
+            inner != source && (is_copied || inner.path().is_some_and(Path::exists))
+        })
+        .filter_map(|(inner, place)| Some((source.find_part(&inner)?, place)))
         .collect()
 }
 
-/// Mounts `source` at the path `inner` of `outer`, unless another mount covers that place.
-fn add_inner_mount(mounts: &mut Vec<Value>, outer: &Value, inner: Option<&Path>, source: &str) {
+/// A mount for `part` of `outer`, still without its source. None if another mount covers that place.
+fn plan_inner_mount(mounts: &[Value], outer: &Value, part: &str) -> Option<Value> {
     let target_of = |mount: &Value| unescape(mount["target"].as_str().unwrap_or_default());
-    let Some(target) = inner.map(|it| join(&target_of(outer), it)) else {
-        return;
-    };
+    let target = join(&target_of(outer), Path::new(part));
     let covers = |other: String| {
         Path::new(&target).starts_with(&other) && !Path::new(&target_of(outer)).starts_with(&other)
     };
-    if !mounts.iter().map(target_of).any(covers) {
-        mounts.push(json!({
-            "type": "bind", "source": escape(source), "target": escape(&target),
-            "read_only": outer["read_only"] == true, "bind": {"create_host_path": true},
-        }));
+    if mounts.iter().map(target_of).any(covers) {
+        return None;
     }
+    Some(json!({
+        "type": "bind", "target": escape(&target),
+        "read_only": outer["read_only"] == true, "bind": {"create_host_path": true},
+    }))
 }
 
 #[cfg(all(test, unix))]
@@ -114,6 +184,7 @@ mod tests {
     use banquet_sdk_tools::compose::{CopyOptions, Outline};
 
     use super::*;
+    use crate::compose::mounts::copies::PrivateCopy;
 
     #[test]
     fn nested_paths_share_one_copy_and_listed_ones_stay() {
@@ -122,30 +193,30 @@ mod tests {
             bind("/shop/app", "/app"), bind("/shop/app/$$x", "/x"), bind("/sys/fs", "/fs"), bind("/dev/null", "/n"),
         ]}}});
         let mut options = CopyOptions::default();
-        (options.has_private_mounts, options.shared) = (true, vec!["./app/reports".into()]);
+        options.has_private_mounts = true;
+        options.shared = vec!["./app/reports".into()];
         let policy = Policy {
             options,
             directory: "/shop".into(),
         };
         let sources = policy.sources_to_copy(&Outline::from_model(&model).unwrap());
         assert_eq!(sources, [Source::Path("/shop/app".into())]);
-        let copies = Copies {
-            directory: "/v".into(),
-            copied: sources.into_iter().collect(),
-            ..Copies::default()
-        };
+        let mut copies = Copies::default();
+        copies.complete.push(PrivateCopy {
+            source: sources[0].clone(),
+            place: Place::Volume {
+                name: "copy".into(),
+                subpath: String::new(),
+            },
+            parts: [].into(),
+        });
         let mounts = &redirect_mounts(&model, &policy, &copies)["services"]["a"]["volumes"];
-        let found = Vec::from_iter(items(mounts).map(|it| it["source"].as_str().unwrap()));
+        let found: Vec<&Value> = items(mounts).map(|mount| &mount["source"]).collect();
         assert_eq!(
             found,
-            [
-                "/v/paths/shop/app",
-                "/v/paths/shop/app/$$x",
-                "/sys/fs",
-                "/dev/null",
-                "/shop/app/reports"
-            ]
+            ["copy", "copy", "/sys/fs", "/dev/null", "/shop/app/reports"]
         );
+        assert_eq!(mounts[1]["volume"]["subpath"], "$$x");
         assert_eq!(mounts[4]["target"], "/app/reports");
     }
 }

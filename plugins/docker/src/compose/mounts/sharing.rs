@@ -125,30 +125,54 @@ pub fn check_service(policy: &Policy, service: &Service) -> Result<()> {
     })
 }
 
-/// A warning for each entry of `shared` that has no effect.
+/// A warning for each entry of `shared` and `empty` that has no effect.
 pub fn warn_of_unused_entries(policy: &Policy, outline: &Outline) -> Vec<Error> {
-    let is_used = |entry: &String| {
-        let mut storage = outline.services.iter().flat_map(|it| &it.writable_storage);
-        if let Some(path) = policy.path_of_entry(entry).map(Source::Path) {
-            return storage
-                .filter_map(|it| policy.source(it))
-                .any(|it| it.contains(&path) || path.contains(&it));
+    let mut messages = Vec::new();
+    for entry in &policy.options.shared {
+        if !is_shareable(entry, policy, outline) {
+            messages.push(format!("`{entry}` in `shared` matches no writable path, external volume or external network"));
         }
-        storage.any(|it| names_of(it).contains(&entry.as_str()))
-            || outline
-                .external_networks
-                .iter()
-                .any(|(key, name)| key == entry || name == entry)
-    };
-    let warn = |entry| {
-        Error::new(ErrorKind::Config, format!("`{entry}` in `shared` matches no writable path, external volume or external network"))
+    }
+    for entry in &policy.options.empty {
+        let meant = policy.resolve_entry(entry, outline);
+        let copied = policy.sources_to_copy(outline);
+        let is_copied = meant
+            .iter()
+            .any(|inner| copied.iter().any(|outer| overlap(inner, outer)));
+        if !is_copied {
+            messages.push(format!(
+                "`{entry}` in `empty` matches no writable path or external volume that is copied"
+            ));
+        }
+    }
+    let warn = |message| {
+        Error::new(ErrorKind::Config, message)
             .hint("Write a path as the Compose file does, such as `./reports`.")
     };
-    policy
-        .options
-        .shared
+    messages.into_iter().map(warn).collect()
+}
+
+fn is_shareable(entry: &String, policy: &Policy, outline: &Outline) -> bool {
+    let services = outline.services.iter();
+    let mut writable = services
+        .clone()
+        .flat_map(|service| &service.writable_storage);
+    if let Some(path) = policy.path_of_entry(entry).map(Source::Path) {
+        let sockets = services.flat_map(|service| &service.engine_sockets);
+        return sockets
+            .map(|socket| Source::Path(policy.resolve(Path::new(socket))))
+            .chain(writable.filter_map(|storage| policy.source(storage)))
+            .any(|source| overlap(&source, &path));
+    }
+    let networks = outline
+        .external_networks
         .iter()
-        .filter(|it| !is_used(it))
-        .map(warn)
-        .collect()
+        .flat_map(|(key, name)| [key, name]);
+    let hosts = services.flat_map(|service| &service.host_names);
+    writable.any(|storage| names_of(storage).contains(&entry.as_str()))
+        || networks.chain(hosts).any(|name| name == entry)
+}
+
+fn overlap(one: &Source, other: &Source) -> bool {
+    one.contains(other) || other.contains(one)
 }

@@ -6,6 +6,7 @@
 
 mod arguments;
 mod guard;
+mod order;
 mod program;
 mod redirection;
 mod translate;

@@ -1,6 +1,6 @@
 //! Installs the wrappers, and runs as one.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -13,6 +13,7 @@ use banquet_sdk_tools::{os, private, process};
 
 use super::redirection::{Caller, Redirection};
 use super::translate::{Translation, Translator};
+use crate::compose::secrets;
 
 const PROGRAMS: [&str; 2] = ["docker", "docker-compose"];
 /// A wrapper finds it through `PATH`, because tools such as tox remove other variables.
@@ -97,20 +98,14 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
                 .append(true)
                 .open(directory.join(WRAPPER_CALLS))?
                 .write_all(b".")?;
+            let model = serde_json::from_slice(&fs::read(&redirection.copy_file)?)?;
             command
                 .args(words)
                 .env_remove("DOCKER_CONTEXT")
+                .envs(secrets::list_variables(&model))
                 .envs(redirection.variables.clone());
         }
-        Translation::Step(step) => {
-            command =
-                Command::new(env::var_os("KITCHEN_PROGRAM").unwrap_or_else(|| "kitchen".into()));
-            command
-                .arg("step")
-                .args(env::var_os("KITCHEN_CLUSTER"))
-                .arg(step)
-                .stdout(io::stderr());
-        }
+        Translation::Steps(steps) => return request_steps(&steps, &path),
         Translation::Print(text) => {
             return writeln!(io::stdout(), "{text}").map(|()| ExitCode::SUCCESS);
         }
@@ -122,6 +117,27 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
     replace_process(command.env("PATH", path))
 }
 
+/// Stops at the first step that fails.
+fn request_steps(steps: &[String], path: &OsStr) -> io::Result<ExitCode> {
+    let kitchen = env::var_os("KITCHEN_PROGRAM").unwrap_or_else(|| "kitchen".into());
+    for (index, step) in steps.iter().enumerate() {
+        let mut command = Command::new(&kitchen);
+        command
+            .arg("step")
+            .args(env::var_os("KITCHEN_CLUSTER"))
+            .arg(step);
+        command.env("PATH", path).stdout(io::stderr());
+        if index + 1 == steps.len() {
+            return replace_process(&mut command);
+        }
+        let code = run_to_end(&mut command)?;
+        if code != ExitCode::SUCCESS {
+            return Ok(code);
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
 #[cfg(unix)]
 fn replace_process(command: &mut Command) -> io::Result<ExitCode> {
     Err(std::os::unix::process::CommandExt::exec(command))
@@ -129,6 +145,10 @@ fn replace_process(command: &mut Command) -> io::Result<ExitCode> {
 
 #[cfg(not(unix))]
 fn replace_process(command: &mut Command) -> io::Result<ExitCode> {
+    run_to_end(command)
+}
+
+fn run_to_end(command: &mut Command) -> io::Result<ExitCode> {
     let code = command
         .status()?
         .code()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use banquet_sdk_tools::compose::{Outline, Project};
+use banquet_sdk_tools::compose::{Outline, Project, read_env_file};
 use banquet_sdk_tools::os::is_same_file;
 use serde::{Deserialize, Serialize};
 
@@ -24,12 +24,12 @@ pub struct Redirection {
     pub is_private: bool,
     pub copy_name: String,
     pub copy_file: PathBuf,
-    /// They lead to the cluster's engine.
+    /// Those of the key `compose`, and those that lead to the cluster's engine.
     pub variables: Vec<(String, String)>,
 }
 
 /// The surroundings of one call.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Caller {
     pub directory: PathBuf,
     pub variables: BTreeMap<String, String>,
@@ -116,7 +116,7 @@ impl Redirection {
                 .variables
                 .get(name)
                 .cloned()
-                .or_else(|| read_variable(file?, name))
+                .or_else(|| read_variable(file?, name, caller))
                 .filter(|it| !it.is_empty())
         };
         let name = global.take(&["-p", "--project-name"]).pop();
@@ -136,17 +136,31 @@ impl Redirection {
             return false;
         }
         if files.is_empty() {
-            files = match variable(
+            let project = Project {
+                env_file: env_file
+                    .iter()
+                    .map(|file| file.to_string_lossy().into())
+                    .collect(),
+                environment: caller.variables.clone(),
+                ..Project::default()
+            };
+            // COMPOSE_FILE is relative to the working directory, and the usual names to that of the project.
+            let is_listed = variable(
                 "COMPOSE_FILE",
                 Some(&env_file.unwrap_or_else(|| directory.join(".env"))),
-            ) {
-                Some(list) => std::env::split_paths(&list).collect(),
-                None => Vec::from_iter(
-                    directory
-                        .ancestors()
-                        .find_map(|it| Some(it.join(Project::default_files(it).first()?))),
-                ),
+            )
+            .is_some();
+            let base = if is_listed {
+                &caller.directory
+            } else {
+                &directory
             };
+            files.extend(
+                project
+                    .find_files(&directory)
+                    .iter()
+                    .map(|file| base.join(file)),
+            );
         }
         files.is_empty()
             || files.iter().any(|file| {
@@ -154,6 +168,30 @@ impl Redirection {
                     .iter()
                     .any(|own| is_same_file(own, &caller.directory.join(file)))
             })
+    }
+
+    /// The members whose containers run. Empty if Compose does not answer.
+    pub fn list_running(&self, caller: &Caller) -> Vec<String> {
+        let mut on_engine = caller.clone();
+        on_engine.variables.extend(self.variables.clone());
+        let words = [
+            "compose",
+            "--project-name",
+            &self.copy_name,
+            "ps",
+            "--services",
+            "--status=running",
+        ]
+        .map(String::from);
+        let output = on_engine.ask(
+            &words[usize::from(caller.is_standalone)..],
+            &["DOCKER_CONTEXT"],
+        );
+        output
+            .unwrap_or_default()
+            .lines()
+            .map(String::from)
+            .collect()
     }
 
     /// Any other name stays as it is.
@@ -183,21 +221,8 @@ impl Redirection {
     }
 }
 
-fn read_variable(file: &Path, name: &str) -> Option<String> {
-    let text = std::fs::read_to_string(file).ok()?;
-    let entries = text
-        .lines()
-        .rev()
-        .filter_map(|it| it.trim_start_matches('\u{feff}').split_once('='));
-    let mut values = entries.filter(|it| it.0.trim().trim_start_matches("export ") == name);
-    Some(
-        values
-            .next()?
-            .1
-            .split(" #")
-            .next()?
-            .trim()
-            .trim_matches(['"', '\''])
-            .into(),
-    )
+fn read_variable(file: &Path, name: &str, caller: &Caller) -> Option<String> {
+    let assignments = read_env_file(file, &|name| caller.variables.get(name).cloned());
+    let (_, value) = assignments.into_iter().rfind(|(other, _)| other == name)?;
+    Some(value)
 }

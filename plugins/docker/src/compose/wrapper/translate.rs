@@ -1,10 +1,10 @@
 //! Decides what a call of `docker` or `docker-compose` does in a test.
 
-use banquet_sdk_tools::compose::Lifetime;
+use serde_json::json;
 
 use super::arguments::Arguments;
-use super::guard;
 use super::redirection::{Caller, Redirection};
+use super::{guard, order};
 
 /// They touch no container.
 const FILE_COMMANDS: [&str; 9] = [
@@ -24,6 +24,7 @@ const STEPS: [(&str, &str); 7] = [
     ("unpause", "resume"),
     ("up", "start"),
 ];
+const RENEWS_VOLUMES: [&str; 2] = ["-V", "--renew-anon-volumes"];
 const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
 const NO_REMOVAL: &str = "a test cannot remove a member. For a new container, use `docker compose up -d --force-recreate SERVICE`.";
 const NO_SCALING: &str =
@@ -35,8 +36,8 @@ pub enum Translation {
     Unchanged,
     /// The real program gets these arguments.
     Call(Vec<String>),
-    /// The running kitchen does this step.
-    Step(String),
+    /// The running kitchen does these steps.
+    Steps(Vec<String>),
     Print(String),
     /// Succeeds with this remark.
     Skip(String),
@@ -118,6 +119,12 @@ impl Translator<'_> {
         let directory = redirection.files.first().and_then(|it| it.parent());
         let mut words = global.into_words();
         words.extend(directory.map(|it| format!("--project-directory={}", it.display())));
+        words.extend(
+            redirection
+                .env_files
+                .iter()
+                .map(|file| format!("--env-file={}", file.display())),
+        );
         words.push(format!("--project-name={}", redirection.copy_name));
         words.push(format!("--file={}", redirection.copy_file.display()));
         Translation::Call([words, vec![command.clone()], arguments.into_words()].concat())
@@ -167,7 +174,8 @@ impl Translator<'_> {
             return Translation::Unchanged;
         }
         let step = self
-            .as_step(command, &arguments, &members)
+            .find_action(command, &arguments)
+            .map(|action| Translation::Steps(vec![format!("{action} {}", members.join(", "))]))
             .filter(|_| members.len() == arguments.operands.len());
         self.without_copy(command)
             .or(step)
@@ -210,16 +218,15 @@ impl Translator<'_> {
                 Some(Translation::Refuse(NO_ATTACHING.into()))
             }
             ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
-            (_, members) => self.as_step(command, arguments, members),
+            _ => {
+                let action = self.find_action(command, arguments)?;
+                Some(Translation::Steps(self.plan_steps(action, arguments)))
+            }
         }
     }
 
-    fn as_step(
-        &self,
-        command: &str,
-        arguments: &Arguments,
-        members: &[String],
-    ) -> Option<Translation> {
+    /// The step that does the same as `command`, if the running kitchen takes steps from this caller.
+    fn find_action(&self, command: &str, arguments: &Arguments) -> Option<&'static str> {
         let is_other_signal = |(name, value): &(String, Option<String>)| {
             ["-s", "--signal"].contains(&name.as_str())
                 && !matches!(value.as_deref(), Some("9" | "KILL" | "SIGKILL"))
@@ -230,22 +237,26 @@ impl Translator<'_> {
             return None;
         }
         let step = STEPS.iter().find(|it| it.0 == command)?.1;
-        let step = if arguments.has(&["--force-recreate"]) {
-            "recreate"
-        } else {
-            step
+        let recreates = arguments.has(&["--force-recreate"]) || arguments.has(&RENEWS_VOLUMES);
+        Some(if recreates { "recreate" } else { step })
+    }
+
+    fn plan_steps(&self, action: &str, arguments: &Arguments) -> Vec<String> {
+        let outline = &self.redirection.outline;
+        let named = &arguments.operands;
+        let mut steps = match action {
+            "start" => {
+                order::plan_start(outline, named, &self.redirection.list_running(self.caller))
+            }
+            "reboot" => order::plan_restart(outline, named, !arguments.has(&["--no-deps"])),
+            _ => order::plan_other(outline, named, action),
         };
-        let all = self
-            .redirection
-            .outline
-            .members()
-            .filter(|it| it.0.lifetime != Lifetime::OneShot);
-        let members = if members.is_empty() {
-            Vec::from_iter(all.map(|it| it.1)).join(", ")
-        } else {
-            members.join(", ")
-        };
-        Some(Translation::Step(format!("{step} {members}")))
+        if arguments.has(&RENEWS_VOLUMES) {
+            for step in &mut steps {
+                *step = json!({"step": step, "anonymous_volumes": "drop"}).to_string();
+            }
+        }
+        steps
     }
 
     fn print_port(&self, member: &str, port: &str) -> Translation {
@@ -287,7 +298,6 @@ fn replace_names(command: &str, operands: &mut [String], mut replace: impl FnMut
 #[cfg(test)]
 mod tests {
     use banquet_sdk_tools::compose::Outline;
-    use serde_json::json;
 
     use super::*;
 
@@ -349,7 +359,7 @@ mod tests {
                 "container exec -i pg ls pg",
                 "container exec -i copy-db ls pg",
             ),
-            ("restart -t 1 shop-web-2", r#"Step("reboot web-2")"#),
+            ("restart -t 1 shop-web-2", r#"Steps(["reboot web-2"])"#),
             ("compose -f other.yaml down", "Unchanged"),
             ("compose -p other down", "Unchanged"),
             ("exec other ls pg", "Unchanged"),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::tasks::join_all;
 use futures::FutureExt;
 
@@ -20,6 +21,7 @@ use crate::plan::tree::Step;
 use crate::plan::{MemberPort, UserCommand};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::events::local_secrets::gather_from_files;
 use crate::run::members::member::Member;
 use crate::run::services::ports::refuse_unpublished_ports;
 use crate::run::services::project_copy::prepare_wrappers;
@@ -93,6 +95,14 @@ impl Access {
         }
         let root = &job.run.kitchen.project.root;
         let directory = root.join(command.cwd.unwrap_or_default());
+        let mut found = Gather::declaring(
+            job.run
+                .config
+                .iter()
+                .flat_map(|config| config.declared.clone()),
+        );
+        gather_from_files(&mut found, &command.texts, &directory, root);
+        job.run.sink.secrets.learn(found);
         let unreachable =
             find_unreachable(job, &command.texts, command.own, &directory, scope).await;
         if let Some(Unreachable { problem, advice }) = &unreachable {
@@ -182,7 +192,15 @@ async fn lease_ports(
             .map(|(port, it)| (port, Lease::new(it))),
     );
     let mut candidates = Vec::new();
-    for port in job.members.named_ports.0.union(&command.unprefixed_ports) {
+    let mut of_images = job.members.list_image_ports();
+    of_images.retain(|port| !command.unprefixed_ports.contains(port));
+    for port in job
+        .members
+        .named_ports
+        .0
+        .union(&command.unprefixed_ports)
+        .chain(&of_images)
+    {
         if let Some(member) = job.members.of_suite(&port.0).filter(|it| it.lives())
             && leases.iter().all(|it| it.0 != *port)
         {
@@ -204,7 +222,7 @@ async fn lease_ports(
         }
         for ((port, member), needs_forward) in chunk.iter().zip(join_all(answers).await) {
             if needs_forward || (must_follow && may_move(member)) {
-                let forward = job.ports.forward(port);
+                let forward = job.ports.forward(port, of_images.contains(*port));
                 let forward = forward.map_err(|error| forward_failed(port, error.into()))?;
                 leases.push(((*port).clone(), Lease::new(forward)));
             }

@@ -36,12 +36,13 @@ pub(crate) struct PortTable {
 
 impl PortTable {
     /// The forward of `port`. It keeps its local port until the job ends.
-    pub(super) fn forward(&self, port: &MemberPort) -> io::Result<Arc<Forward>> {
+    pub(super) fn forward(&self, port: &MemberPort, is_of_image: bool) -> io::Result<Arc<Forward>> {
         let mut forwards = locked(&self.forwards);
         if let Some(forward) = forwards.get(port) {
             return Ok(forward.clone());
         }
-        let forward = self.start(port, Forward::bind()?, self.implicit.contains(port));
+        let is_quiet = is_of_image || self.implicit.contains(port);
+        let forward = self.start(port, Forward::bind()?, is_quiet);
         forwards.insert(port.clone(), forward.clone());
         Ok(forward)
     }

@@ -41,6 +41,14 @@ impl PortCheck {
         machine: &Machine<'_>,
     ) -> Result<Option<String>, Failure> {
         let open = find_open_ports(cx, machine).await?;
+        let is_early = self.baseline_end.is_some_and(|end| Instant::now() < end);
+        if is_early
+            && open.is_empty()
+            && self.required.is_empty()
+            && !machine.member.image_ports().is_empty()
+        {
+            return Ok(Some("no port of its image answers".into()));
+        }
         let closed = Vec::from_iter(self.required.difference(&open).map(u16::to_string)).join(", ");
         if !closed.is_empty() {
             let lack = format!(
@@ -79,7 +87,11 @@ async fn find_open_ports(
             timeout(DIAL_LIMIT, cx.dialer().dial_port(machine.member, port)).await,
         )
     };
-    let mut dials = futures::stream::iter(machine.service_ports())
+    let mut ports = machine.service_ports();
+    if ports.is_empty() {
+        ports.extend(machine.member.image_ports());
+    }
+    let mut dials = futures::stream::iter(ports)
         .map(dial)
         .buffer_unordered(PARALLEL_DIALS);
     let mut open = BTreeSet::new();

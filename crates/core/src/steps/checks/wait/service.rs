@@ -8,6 +8,7 @@ use banquet_sdk::{Health, Line, Output, OutputPosition};
 use banquet_sdk_tools::tool::plain;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, timeout};
 
 use super::ports::PortCheck;
 use crate::matrix::Condition;
@@ -122,7 +123,21 @@ async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
     if machine.scope.is_single_probe && !services.required_uptime(&cx, &state).await?.is_zero() {
         return Ok(Health::Ready);
     }
-    Ok(services.confirm_health(&cx, &state).await?)
+    let health = services.confirm_health(&cx, &state).await?;
+    if health != Health::Ready
+        || machine.scope.is_single_probe
+        || machine.member.image_ports().is_empty()
+    {
+        return Ok(health);
+    }
+    // A port that never opens must not use up the time of the step.
+    let remaining = machine
+        .scope
+        .deadline
+        .map_or(Duration::MAX, |end| end - Instant::now());
+    let waited = timeout(remaining / 2, services.wait_for_listener(&cx, &state)).await;
+    waited.unwrap_or(Ok(()))?;
+    machine.service_health().await
 }
 
 async fn recheck_health(machine: &Machine<'_>) -> Result<Option<Health>, Failure> {

@@ -29,6 +29,8 @@ pub(crate) struct PowerOptions {
     pub new_address: bool,
     pub skips_wait: bool,
     pub skips_converge: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub drops_anonymous_volumes: bool,
 }
 
 impl PowerOptions {

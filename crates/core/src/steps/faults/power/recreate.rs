@@ -16,6 +16,8 @@ impl Declare for Recreate {
             GRACEFUL;
             /// With `false`, the new machine is left for a later `converge`.
             converge: Flag, default "true";
+            /// With `drop`, a container loses its anonymous volumes, as with `docker compose down` and `up`.
+            anonymous_volumes: Either(&[Word("keep"), Word("drop")]), default "keep";
         },
         example: "- recreate db\n- verify db web1",
         ..Form::fault("recreate MEMBERS")
@@ -25,6 +27,8 @@ impl Declare for Recreate {
         Ok(Self(PowerOptions {
             graceful: fields.flag("graceful"),
             skips_converge: is_turned_off(fields, "converge"),
+            drops_anonymous_volumes: fields.one_of("anonymous_volumes", &["keep", "drop"])
+                == Some("drop"),
             ..PowerOptions::default()
         }))
     }
@@ -40,7 +44,11 @@ impl DescribeFault for Recreate {
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {
-        self.0.keys()
+        let mut keys = self.0.keys();
+        if self.0.drops_anonymous_volumes {
+            keys.push(("anonymous_volumes", "drop".into()));
+        }
+        keys
     }
 
     fn persistence(&self) -> Persistence {
@@ -61,7 +69,11 @@ impl Fault for Recreate {
 
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         target
-            .recreate(self.0.graceful, !self.0.skips_converge)
+            .recreate(
+                self.0.graceful,
+                !self.0.skips_converge,
+                self.0.drops_anonymous_volumes,
+            )
             .await
     }
 

@@ -1,0 +1,106 @@
+//! Finds the secrets that a command of the workstation can read from files, before that command runs.
+
+use std::collections::{HashSet, VecDeque};
+use std::path::{Path, PathBuf};
+
+use banquet_sdk_tools::{Gather, dotenv, text};
+
+const LARGEST_FILE: u64 = 256 << 10;
+/// The number of words of a command and its scripts that are tried as names of files.
+const MOST_CANDIDATES: usize = 64;
+
+/// Searches `.env`, the files that `commands` name, and the files of variables that those name.
+pub(in crate::run) fn gather_from_files(
+    found: &mut Gather,
+    commands: &[&str],
+    directory: &Path,
+    root: &Path,
+) {
+    let mut pending = VecDeque::from([root.join(".env"), directory.join(".env")]);
+    for command in commands {
+        pending.extend(list_paths(command).map(|word| directory.join(word)));
+    }
+    let mut seen: HashSet<PathBuf> = HashSet::new();
+    while let Some(file) = pending.pop_front()
+        && seen.len() < MOST_CANDIDATES
+    {
+        if !seen.insert(file.clone()) || !file.is_file() {
+            continue;
+        }
+        let content = text::read(&file, LARGEST_FILE).unwrap_or_default();
+        let is_env_file = has_env_name(&file);
+        for (name, value) in dotenv::parse(&content, &|name| std::env::var(name).ok()) {
+            if is_env_file || is_constant(&name, &value) {
+                found.variable(&name, &value);
+            }
+        }
+        let parent = file.parent().unwrap_or(directory);
+        for word in list_loaded_files(&content) {
+            // As in `$(dirname "$0")/test.env`.
+            let relative = word.trim_start_matches('/');
+            pending.extend([directory.join(word), parent.join(relative)]);
+        }
+    }
+}
+
+fn list_paths(text: &str) -> impl Iterator<Item = &str> {
+    let words =
+        text.split(|letter: char| letter.is_whitespace() || "\"'`;&|<>(){}=,".contains(letter));
+    let words = words.map(|word| match word.split_once('/') {
+        Some((variable, rest)) if variable.starts_with('$') => rest,
+        _ => word,
+    });
+    words.filter(|word| word.len() > 1 && word.contains(['.', '/']))
+}
+
+fn list_loaded_files(script: &str) -> impl Iterator<Item = &str> {
+    script.lines().flat_map(|line| {
+        let is_sourced = line
+            .split_whitespace()
+            .any(|word| [".", "source"].contains(&word));
+        list_paths(line).filter(move |word| is_sourced || has_env_name(Path::new(word)))
+    })
+}
+
+fn has_env_name(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with(".env") || file.extension().is_some_and(|extension| extension == "env")
+}
+
+/// In a program, the right side of `token = login()` is code.
+fn is_constant(name: &str, value: &str) -> bool {
+    !name.contains(char::is_lowercase) && !value.contains(['(', '[', '`'])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn follows_a_script_to_its_files_and_ignores_code() {
+        let root = tempfile::tempdir().unwrap();
+        let script =
+            ". \"$(dirname \"$0\")/settings\"\nAPI_TOKEN=in-script\ntoken=response\nJWT=$(login)\n";
+        for (name, content) in [
+            (".env", "db_password=in-dotenv\nREGION=north"),
+            ("tests/check", script),
+            ("tests/settings", "export ADMIN_PASSWORD='in sourced file'"),
+            ("ci.env", "LICENCE=declared"),
+            ("other.env", "API_TOKEN=unrelated"),
+        ] {
+            banquet_sdk_tools::private::replace(&root.path().join(name), content.as_bytes())
+                .unwrap();
+        }
+        let mut found = Gather::declaring(["LICENCE".into()]);
+        gather_from_files(
+            &mut found,
+            &["tests/check --env-file=ci.env"],
+            root.path(),
+            root.path(),
+        );
+        assert_eq!(
+            found.into_values(),
+            ["declared", "in sourced file", "in-dotenv", "in-script"]
+        );
+    }
+}

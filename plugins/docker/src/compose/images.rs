@@ -1,0 +1,68 @@
+//! Decides which images a cluster builds.
+//!
+//! A test must not run old code, so a service with `build` is always built, unless its `pull_policy`
+//! asks for the published image.
+
+use serde_json::Value;
+
+use super::isolation::{entries, unescape};
+
+/// A service that has both `image` and `build`, and prefers the image.
+pub struct Published {
+    pub service: String,
+    pub image: String,
+    /// Whether an image on the engine is good enough without a pull.
+    pub accepts_local: bool,
+}
+
+pub fn list_published(model: &Value) -> Vec<Published> {
+    let with_build =
+        entries(&model["services"]).filter(|(_, service)| service["build"].is_object());
+    let published = with_build.filter_map(|(name, service)| {
+        let accepts_local = match service["pull_policy"].as_str()? {
+            "build" | "never" => return None,
+            policy => ["missing", "if_not_present"].contains(&policy),
+        };
+        Some(Published {
+            service: name.clone(),
+            image: unescape(service["image"].as_str()?),
+            accepts_local,
+        })
+    });
+    published.collect()
+}
+
+impl Published {
+    /// Call it if the engine has the image.
+    pub fn remove_build(&self, model: &mut Value) {
+        if let Some(keys) = model["services"][&self.service].as_object_mut() {
+            keys.remove("build");
+            keys.remove("pull_policy");
+        }
+        let reference = format!("service:{}", self.service);
+        for (_, service) in model["services"].as_object_mut().into_iter().flatten() {
+            let contexts = service.pointer_mut("/build/additional_contexts");
+            for (_, context) in contexts
+                .and_then(Value::as_object_mut)
+                .into_iter()
+                .flatten()
+            {
+                if *context == reference {
+                    *context = format!("docker-image://{}", self.image).into();
+                }
+            }
+        }
+    }
+}
+
+/// The service whose build makes `image`. Without a name, Compose calls an image `PROJECT-SERVICE`.
+pub fn find_builder<'a>(model: &'a Value, image: &str) -> Option<&'a str> {
+    let project = model["name"].as_str().unwrap_or_default();
+    let (builder, _) = entries(&model["services"]).find(|(name, service)| {
+        let default = format!("{project}-{name}");
+        let own = service["image"].as_str().unwrap_or(&default);
+        service["build"].is_object()
+            && own.trim_end_matches(":latest") == image.trim_end_matches(":latest")
+    })?;
+    Some(builder)
+}

@@ -1,0 +1,69 @@
+//! Names the data that a container keeps in anonymous volumes. It survives a replacement of the
+//! container, but not its removal, so a test would otherwise miss that a named volume is lacking.
+
+use std::path::{Path, PathBuf};
+
+use banquet_sdk::Context;
+use bollard::models::ContainerInspectResponse;
+
+use super::archive::read_archive_start;
+use super::replace::Volumes;
+use crate::engine::client::Engine;
+
+/// The fate of anonymous volumes when their container is replaced.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum AnonymousVolumes {
+    Keep,
+    Drop,
+}
+
+impl AnonymousVolumes {
+    /// Notes those of `volumes` that have a file.
+    pub async fn announce(
+        self,
+        engine: &Engine,
+        cx: &Context,
+        found: &ContainerInspectResponse,
+        volumes: &Volumes,
+    ) {
+        let suite = &cx.identity.suite;
+        for path in volumes.keys() {
+            if !has_file(engine, found, path).await {
+                continue;
+            }
+            cx.note(match self {
+                Self::Keep => format!(
+                    "warning: {suite} has data in an anonymous volume at {path}. `recreate` keeps it, but a \
+                     removal of the container, as by `docker compose down`, loses it. Mount a named volume \
+                     at that path, or test the loss with `anonymous_volumes: drop`."
+                ),
+                Self::Drop => format!("{suite} loses the data in its anonymous volume at {path}"),
+            })
+            .await;
+        }
+    }
+}
+
+async fn has_file(engine: &Engine, found: &ContainerInspectResponse, path: &str) -> bool {
+    let id = found.id.as_deref().unwrap_or_default();
+    let bytes = read_archive_start(engine, id, path).await;
+    let path = Path::new(path);
+    // The archive includes them.
+    let inner_mounts: Vec<PathBuf> = found
+        .mounts
+        .iter()
+        .flatten()
+        .filter_map(|mount| mount.destination.as_ref().map(PathBuf::from))
+        .filter(|target| target.starts_with(path) && target != path)
+        .collect();
+    let mut archive = tar::Archive::new(&bytes[..]);
+    let entries = archive
+        .entries()
+        .into_iter()
+        .flatten()
+        .map_while(Result::ok);
+    entries
+        .filter(|entry| entry.header().entry_type().is_file())
+        .filter_map(|entry| Some(path.parent()?.join(entry.path().ok()?)))
+        .any(|file| !inner_mounts.iter().any(|target| file.starts_with(target)))
+}
