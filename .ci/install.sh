@@ -111,7 +111,7 @@ install_requirement() {
         install_debian_packages "$1"
         ;;
     ansible) install_debian_packages ansible-core ;;
-    iptables) install_debian_packages iptables ;;
+    bindfs | iptables | ntfs-3g) install_debian_packages "$1" ;;
     netem) tests/kit/has-netem 2>/dev/null || BANQUET_SKIP+=,$1 ;; # a part of the kernel
     podman) install_debian_packages podman netavark aardvark-dns catatonit ;;
     registry) install_debian_packages docker-registry ;;

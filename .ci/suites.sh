@@ -200,7 +200,7 @@ run_ec2() {
 run_docker28() {
     local suite wanted=()
     prepare_suite docker28
-    for suite in engines compose; do
+    for suite in engines compose compose-parity; do
         install_suite "$suite"
         wanted+=("${images[@]/#/banquet/}")
     done
@@ -209,7 +209,7 @@ run_docker28() {
     stage "docker28: tests"
     # shellcheck disable=SC2016 # expanded by the shell that runs it
     IMAGES=${wanted[*]/%/:1} BANQUET_SKIP=podman run_client .ci/current-engine sh -c \
-        'status=0; for suite in docker28 engines compose; do tests/run --suite $suite || status=1; done; exit $status'
+        'status=0; for suite in docker28 engines compose compose-parity; do tests/run --suite $suite || status=1; done; exit $status'
 }
 
 # Packs the program that .ci/hosts/cargo has built, and unpacks the archive in $scratch/TARGET.

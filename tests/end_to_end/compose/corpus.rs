@@ -11,29 +11,66 @@ use crate::support::{Project, require};
 const INTERCEPT: &str = r#"#!/bin/sh
 for word; do
     [ "$before" != --file ] || file=$word
-    case $word in up | build) cp "$file" isolated.json; exit 1 ;; esac
+    case $word in up | build) cp "$file" isolated.json; exit 1 ;; pull) exit 0 ;; esac
     before=$word
 done
 PATH=$ORIGINAL_PATH exec $COMPOSE_WORDS "$@"
 "#;
 
-/// The mounts of an isolated service, with the original path in place of each private copy.
-/// Fails if the service can still write to the project.
-fn original_mounts(service: &Value, project: &Project) -> Value {
-    let mut mounts = service["volumes"].clone();
-    for mount in mounts.as_array_mut().into_iter().flatten() {
-        let source = mount["source"].as_str().unwrap_or_default().to_owned();
-        let is_shared = Path::new(&source).starts_with(project.path());
-        assert!(!is_shared || mount["read_only"] == true, "{mount}");
-        if let Some((_, original)) = source.split_once("_kitchen-private-mounts/_data/paths") {
-            mount["source"] = original.into();
+/// The keys of a service that the copy may change.
+const ISOLATED_KEYS: [&str; 15] = [
+    "build",
+    "configs",
+    "container_name",
+    "depends_on",
+    "develop",
+    "expose",
+    "image",
+    "labels",
+    "links",
+    "networks",
+    "ports",
+    "profiles",
+    "scale",
+    "secrets",
+    "volumes",
+];
+
+fn assert_same_definition(name: &str, original: &Value, copy: &Value) {
+    let mut expected = original.clone();
+    if let Some(deploy) = expected.get_mut("deploy").and_then(Value::as_object_mut) {
+        deploy.remove("replicas");
+    }
+    for (key, value) in expected.as_object().unwrap() {
+        let is_redirected = value.to_string().contains("\"container:")
+            || (key == "pull_policy" && original["build"].is_object());
+        if !is_redirected && !ISOLATED_KEYS.contains(&key.as_str()) {
+            assert_eq!(copy[key], *value, "{key} of {name}");
         }
     }
-    mounts
+}
+
+/// Each mount is still there, and none can write to the project.
+fn assert_private_mounts(original: &Value, copy: &Value, project: &Project) {
+    for (index, before) in original["volumes"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .enumerate()
+    {
+        let mount = &copy["volumes"][index];
+        assert_eq!(mount["target"], before["target"]);
+        assert_eq!(mount["read_only"], before["read_only"]);
+        let source = Path::new(mount["source"].as_str().unwrap_or_default());
+        assert!(
+            !source.starts_with(project.path()) || mount["read_only"] == true,
+            "{mount}"
+        );
+    }
 }
 
 /// False if Compose itself refuses the file.
-fn check(text: &str) -> bool {
+pub(super) fn check(text: &str) -> bool {
     let project = Project::new().file("compose.yaml", text);
     let Ok(original) = compose(&project, &["--profile", "*", "config", "--format", "json"]) else {
         project.write("kitchen.yml", "compose: compose.yaml");
@@ -77,20 +114,8 @@ fn check(text: &str) -> bool {
             assert_eq!(port["host_ip"], "127.0.0.1", "{name}");
         }
         if let Some(before) = original["services"].get(name) {
-            for key in [
-                "command",
-                "entrypoint",
-                "environment",
-                "healthcheck",
-                "ulimits",
-            ] {
-                assert_eq!(service[key], before[key], "{key} of {name}");
-            }
-            assert_eq!(
-                original_mounts(service, &project),
-                before["volumes"],
-                "volumes of {name}"
-            );
+            assert_same_definition(name, before, service);
+            assert_private_mounts(before, service, &project);
         }
     }
     true

@@ -1,6 +1,7 @@
 //! Compose files as clusters, with the real Compose and engine.
 #![cfg(target_os = "linux")]
 
+mod anonymous_volumes;
 mod bad_input;
 mod commands;
 mod configuration;
@@ -12,11 +13,16 @@ mod generated;
 mod host_ports;
 mod isolation;
 mod kills;
+mod laptops;
 mod mounts;
 mod output;
 mod own_data;
+mod parity;
 mod power;
+mod project_files;
+mod secrets;
 mod services;
+mod startup;
 mod updates;
 mod verdicts;
 

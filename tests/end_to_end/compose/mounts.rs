@@ -94,3 +94,89 @@ fn anonymous_volume_of_an_upgraded_service_goes_without_the_state() {
         assert_nothing_is_left(&project);
     }
 }
+
+#[test]
+#[ignore = "needs compose"]
+fn listed_paths_start_empty() {
+    require("compose");
+    let services = "services: {a: {<<: *idle, volumes: ['./app:/app', './photos:/photos']}}";
+    let steps = "{step: exec a, command: 'find /app /photos | sort | xargs', expect: {matches: '^/app /app/cache /app/code /photos\\s*$'}}";
+    let project = with_keys(
+        "mounts: private, empty: [./photos, ./app/cache]",
+        services,
+        steps,
+    );
+    for file in ["app/code", "app/cache/page", "photos/cat"] {
+        project.write(file, "mine");
+    }
+    project
+        .kitchen("test --strict")
+        .succeeds()
+        .prints("./photos starts empty");
+    assert_eq!(project.read("photos/cat"), "mine");
+    for (keys, complaint) in [
+        ("empty: ./photos", "`mounts: private`"),
+        ("mounts: private, empty: ./fotos", "`./fotos`"),
+    ] {
+        with_keys(keys, services, steps)
+            .kitchen("validate --strict")
+            .exits(3)
+            .prints(complaint);
+    }
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn upgrade_can_mount_around_and_inside_of_a_copy() {
+    require("compose");
+    let services = "services: {a: {<<: *idle, volumes: ['${SOURCE:-./app/data}:/m']}}";
+    let steps = "{step: exec a, command: 'echo test >/m/rows'}
+        {step: converge a, environment: {SOURCE: ./app/data/new}}
+        {step: exec a, command: touch /m/file}
+        {step: converge a, environment: {SOURCE: ./app}}
+        {step: exec a, command: 'grep test /m/data/rows && ls /m/code /m/data/new/file'}";
+    let project = with_keys("mounts: private", services, steps)
+        .file("app/code", "")
+        .file("app/data/rows", "mine");
+    project.kitchen("test").succeeds();
+    assert_eq!(project.read("app/data/rows"), "mine");
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn copy_does_not_create_a_path_that_compose_requires() {
+    require("compose");
+    let mount = "{type: bind, source: ./missing, target: /m, bind: {create_host_path: false}}";
+    let services = format!("services: {{web: {{<<: *idle, volumes: [{mount}]}}}}");
+    let project = with_keys("mounts: private", &services, "wait web");
+    project
+        .kitchen("test")
+        .exits(3)
+        .prints("/missing, which does not exist");
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn ways_out_of_the_copy_are_named_and_fail_no_gate() {
+    require("compose");
+    let services = "services:
+  login: {<<: *idle, ports: ['8080:80']}
+  jobs: {<<: *idle, volumes: ['./dead.sock:/var/run/docker.sock:ro'], extra_hosts: ['login.test:host-gateway']}";
+    let steps = "{step: exec jobs, command: test -S /var/run/docker.sock}";
+    let project = with_keys("mounts: private", services, steps);
+    std::os::unix::net::UnixListener::bind(project.path().join("dead.sock")).unwrap();
+    for command in ["validate --strict", "test --strict --gate"] {
+        project
+            .kitchen(command)
+            .succeeds()
+            .prints("jobs has the engine's socket")
+            .prints("the host as login.test");
+    }
+    let accepting = with_keys("shared: [./dead.sock, login.test]", services, steps);
+    accepting
+        .kitchen("validate --strict")
+        .succeeds()
+        .prints_no("jobs");
+}

@@ -62,6 +62,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "pgrep" => check_command("pgrep", &["--version"]),
         "ps" => check_command("ps", &["-o", "pid="]),
         "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
+        "bindfs" => check_command("bindfs", &["--version"]),
+        "ntfs-3g" => check_command("lowntfs-3g", &["--version"]),
         "jq" => check_command("jq", &["--version"]),
         "curl" => check_command("curl", &["--version"]),
         "git" => check_command("git", &["--version"]),

@@ -1,0 +1,80 @@
+//! Secrets from all inputs of Compose and of the checks.
+
+use super::{multisuite, project, with_keys};
+use crate::support::require;
+
+const SERVICES: &str = r#"
+include: [{path: part/compose.yaml, env_file: part/values}]
+services:
+  cache:
+    <<: *base
+    command: [sh, -c, 'echo "started with $$*"; exec sleep 3600', sh, "${REDIS_PASSWORD}", "${LICENCE}",
+              "${OTHER_PASSWORD:-hidden-default}", --requirepass, hidden-literal]
+    secrets: [variable, file]
+secrets:
+  variable: {environment: PHRASE}
+  file: {file: phrase.txt}"#;
+
+const INCLUDED: &str = r#"
+services:
+  part: {image: "banquet/busybox:1", network_mode: none, command: "echo ${PART_TOKEN}"}"#;
+
+#[test]
+#[ignore = "needs compose"]
+fn no_input_reaches_a_log_or_a_report() {
+    require("compose");
+    let steps = multisuite(
+        "{step: exec cache, command: cat /run/secrets/*}\n{step: run, command: ./check}",
+    );
+    let project = project(SERVICES, &format!("secrets: [LICENCE]\n{steps}"))
+    .file(".env", "REDIS_PASSWORD=hidden-command\nLICENCE=hidden-declared\nPHRASE=hidden-variable\nAPI_TOKEN=hidden-check")
+    .file("phrase.txt", "hidden-file\n")
+    .file("part/compose.yaml", INCLUDED)
+    .file("part/values", "PART_TOKEN=hidden-included")
+    .file("test.env", "ADMIN_PASSWORD=hidden-sourced")
+    .script("check", "#!/bin/sh\n. ./.env\n. ./test.env\necho \"404 for $API_TOKEN $ADMIN_PASSWORD\"\nexit 1\n");
+    project
+        .kitchen("test --destroy=always --html report.html --junit junit.xml")
+        .exits(10)
+        .prints("404 for ****** ******")
+        .complains("started with ****** ****** ****** --requirepass ******")
+        .prints_no("hidden-");
+    let search = [
+        "-rho",
+        "hidden-[a-z]*",
+        ".kitchen",
+        "report.html",
+        "junit.xml",
+    ];
+    let found = project.other_command("grep").args(search).output().unwrap();
+    assert_eq!(found.status.code(), Some(1), "{found:?}");
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn error_of_compose_does_not_quote_a_secret() {
+    require("compose");
+    let project = with_keys("", "services: {a: *idle}", "wait a")
+        .file(".env", "DB_PASSWORD=\"hidden-value\n");
+    project
+        .kitchen("validate")
+        .exits(3)
+        .prints("unterminated")
+        .prints_no("hidden-value");
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn password_that_is_a_name_hides_no_member() {
+    require("compose");
+    let services =
+        "services: {postgres-main: {<<: *idle, environment: {POSTGRES_PASSWORD: postgres}}}";
+    let steps =
+        "{step: exec postgres-main, command: 'echo is $POSTGRES_PASSWORD'}\nreboot postgres-main";
+    with_keys("", services, steps)
+        .kitchen("test")
+        .succeeds()
+        .prints("is ******")
+        .prints("reboot postgres-main")
+        .prints_no("******-main");
+}
