@@ -362,7 +362,7 @@ fn the_helper_sets_the_same_rules_as_nft() {
     };
     let expected = rules(pair("", steps));
     assert!(
-        expected[0].contains("numgen") && expected[1].contains("PEER drop"),
+        expected[0].contains("meta random") && expected[1].contains("PEER drop"),
         "{expected:?}"
     );
     assert_eq!(expected[2], "");

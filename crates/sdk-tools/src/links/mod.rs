@@ -9,6 +9,7 @@
 
 #[cfg(all(test, target_os = "linux"))]
 mod effect_tests;
+mod hints;
 #[doc(hidden)]
 pub mod holders;
 mod iptables;
@@ -89,9 +90,7 @@ async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, rules: &[Ru
     }
     let (_, err) = said.into_parts();
     let error = Error::machine(format!("set the rules of its links: {}", err.trim()));
-    Err(error.hint(
-        "This needs root, or `sudo` and its password, and nft, iptables or, to delay, tc with netem.",
-    ))
+    Err(error.hint(hints::advise_on_script(rules, status, &err)))
 }
 
 /// The firewall of Windows can only cut links: plans with other faults are refused.

@@ -2,7 +2,9 @@
 
 use std::net::IpAddr;
 
-use super::rules::{Action, BURST_BYTES, Direction, Protocol, Remote, Rule, Traffic, needs_filter};
+use super::rules::{
+    Action, BURST_BYTES, Direction, Protocol, Remote, Rule, Traffic, needs_filter, random_threshold,
+};
 
 /// Empty if the rules need no table.
 pub fn render_table(rules: &[Rule]) -> String {
@@ -79,9 +81,9 @@ fn match_traffic(rule: &Rule) -> String {
 fn render_action(action: Action, index: usize) -> Option<String> {
     Some(match action {
         Action::Accept => "accept".into(),
-        Action::Drop(percent) => match (percent * 100.0).round() as u32 {
-            10_000.. => "drop".into(),
-            share => format!("numgen random mod 10000 < {share} drop"),
+        Action::Drop(percent) => match random_threshold(percent) {
+            Some(threshold) => format!("meta random < {threshold} drop"),
+            None => "drop".into(),
         },
         Action::Reset => "tcp flags & rst == 0 reject with tcp reset".into(),
         Action::Limit(_) => format!("jump limit_{index}"),

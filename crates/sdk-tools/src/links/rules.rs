@@ -274,6 +274,12 @@ fn merge_disturbances(links: &Links) -> Option<Disturbance> {
     })
 }
 
+/// The number that this percentage of all 32-bit numbers is below, or `None` for all of them. It is
+/// compared with `meta random` of nftables, because `numgen` is a module that LinuxKit lacks.
+pub(super) fn random_threshold(percent: f64) -> Option<u32> {
+    (percent < 100.0).then(|| (percent / 100.0 * f64::from(u32::MAX)).round() as u32)
+}
+
 /// Whether a kernel needs a packet filter for `rules`, and not only a [`Queue`].
 pub fn needs_filter(rules: &[Rule]) -> bool {
     rules

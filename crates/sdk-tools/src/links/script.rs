@@ -1,10 +1,13 @@
 //! Builds the shell script that sets the faults, with nft, iptables and tc.
 
-use banquet_sdk::Links;
+use banquet_sdk::{ExitStatus, Links};
 
 use super::limits::group_limits;
 use super::rules::{Queue, Rule, derive_rules, find_queue};
 use super::{iptables, nft};
+
+/// How the script ends if it has started, and then fails.
+pub(super) const REFUSED: ExitStatus = ExitStatus(41);
 
 /// A script for a shell that is root where the links are. Few processes, so that a fault is in
 /// force soon: one of nft removes and adds in one step, and says whether there may be rules
@@ -58,6 +61,7 @@ fn render_queue(queue: &Queue<'_>) -> String {
 
 /// What the script needs.
 const FUNCTIONS: &str = r#"set -e
+trap '[ $? = 0 ] || exit 41' EXIT
 PATH=$PATH:/usr/sbin:/sbin
 set= said=
 fail() { echo "$*" >&2; exit 41; }

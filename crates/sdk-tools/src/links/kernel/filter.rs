@@ -3,7 +3,7 @@
 
 use super::matching::match_packets;
 use crate::links::rules::{
-    Action, BURST_BYTES, Direction, Remote, Rule, needs_filter, needs_holders,
+    Action, BURST_BYTES, Direction, Remote, Rule, needs_filter, needs_holders, random_threshold,
 };
 use crate::netlink::nftables::{
     self, ACCEPT, DROP, EQUAL, Expressions, INET, JUMP, LESS, META_PROTOCOL, NEW_TABLE, REGISTER,
@@ -17,6 +17,7 @@ pub const TABLE: Table = Table {
     flags: 0,
 };
 const PRIORITY: i32 = -300;
+const META_RANDOM: u32 = 24;
 
 /// The values are the kernel's numbers.
 #[derive(Clone, Copy, PartialEq)]
@@ -89,17 +90,12 @@ fn encode_rule(rule: &Rule, index: usize) -> Vec<Expressions> {
 
 /// Holds for this percentage of the packets.
 fn chance(percent: f64) -> Expressions {
-    let (share, random, to_network_order) = ((percent * 100.0).round() as u32, 1, 1);
-    if share >= 10_000 {
+    let Some(threshold) = random_threshold(percent) else {
         return Vec::new();
-    }
+    };
     [
-        expression("numgen", &numbers(&[REGISTER, 10_000, random])),
-        expression(
-            "byteorder",
-            &numbers(&[REGISTER, REGISTER, to_network_order, 4, 4]),
-        ),
-        compare(LESS, &share.to_be_bytes()),
+        expression("meta", &numbers(&[REGISTER, META_RANDOM])),
+        compare(LESS, &threshold.to_be_bytes()),
     ]
     .concat()
 }

@@ -15,6 +15,7 @@ use std::io;
 use banquet_sdk::link_control::{Effect, Interfaces, PeerRule};
 use banquet_sdk::{Error, ErrorKind, Result};
 
+use super::hints::advise_on_modules;
 use super::rules::{Direction, Rule, needs_holders};
 use crate::addresses::{KERNEL_FILES, parse};
 use crate::monitor::Stack;
@@ -48,7 +49,7 @@ pub async fn apply(stack: &dyn Stack, rules: &[Rule]) -> Result<bool> {
         stack.netlink(NETFILTER, vec![nftables::list_tables()]),
         stack.netlink(ROUTE, vec![devices::list(), netem::list()]),
     )?;
-    check_replies(&tables).map_err(|error| explain_refusal(&error))?;
+    check_replies(&tables).map_err(|error| explain_refusal(&error, rules))?;
     let ours = [filter::TABLE, frames::TABLE].into_iter();
     let old = Vec::from_iter(ours.filter(|it| it.is_listed_in(&tables)));
     replace_tables(stack, &old, rules, &devices::parse(&routing)).await?;
@@ -97,7 +98,7 @@ async fn replace_tables(
             }
         }
     }
-    result.map_err(|error| explain_refusal(&error))
+    result.map_err(|error| explain_refusal(&error, rules))
 }
 
 /// The machine may delete a table meanwhile, and only one that exists can be emptied or deleted.
@@ -111,9 +112,10 @@ fn clear_tables(tables: &[Table], removal: u8) -> Vec<u8> {
     tables.iter().flat_map(clear).flatten().collect()
 }
 
-fn explain_refusal(error: &io::Error) -> Error {
+fn explain_refusal(error: &io::Error, rules: &[Rule]) -> Error {
     Error::unsupported(format!("the kernel refused the nftables rules: {error}"))
-        .hint("Use a kernel with nftables. `partition` and `drop` also work with iptables; a container then needs it in its image, and `cap_add: NET_ADMIN`.")
+        .hint(advise_on_modules(rules))
+        .hint("`partition` and `drop` also work with iptables; a container then needs it in its image, and `cap_add: NET_ADMIN`.")
 }
 
 async fn replace_netem(stack: &dyn Stack, roots: &[netem::Root], rules: &[Rule]) -> Result<()> {
