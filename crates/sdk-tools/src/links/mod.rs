@@ -35,6 +35,8 @@ use crate::powershell;
 use crate::process::{self, Collect};
 pub use limits::{SharedLimit, share_limits, shared_limits};
 use rules::{Action, Direction, Remote, Rule, Traffic, derive_rules};
+#[doc(hidden)]
+pub use script::DRAIN_LIMIT;
 use script::render_script;
 pub use script::script;
 

@@ -16,6 +16,9 @@ use super::limits::SharedLimit;
 /// over up to 64 KiB as one packet.
 pub const BURST_BYTES: u32 = 64 << 10;
 
+/// The most packets that wait in a [`Queue`], as in a packet holder.
+pub(super) const QUEUE_PACKETS: u32 = 100_000;
+
 const DNS_PORT: u16 = 53;
 /// The ICMPv6 types of neighbour solicitations and advertisements.
 const NEIGHBOUR_DISCOVERY: [u8; 2] = [135, 136];

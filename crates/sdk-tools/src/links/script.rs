@@ -1,10 +1,16 @@
 //! Builds the shell script that sets the faults, with nft, iptables and tc.
 
+use std::time::Duration;
+
 use banquet_sdk::{ExitStatus, Links};
 
 use super::limits::group_limits;
-use super::rules::{Queue, Rule, derive_rules, find_queue};
+use super::rules::{QUEUE_PACKETS, Queue, Rule, derive_rules, find_queue};
 use super::{iptables, nft};
+
+/// How long the script waits for delayed packets before it removes their queue. The machine may outlive
+/// the test, so the queue cannot stay.
+pub const DRAIN_LIMIT: Duration = Duration::from_secs(30);
 
 /// How the script ends if it has started, and then fails.
 pub(super) const REFUSED: ExitStatus = ExitStatus(41);
@@ -34,7 +40,7 @@ pub(super) fn render_script(rules: &[Rule]) -> String {
     if let Some(queue) = find_queue(rules) {
         script += &render_queue(&queue);
     }
-    script
+    format!("{script}remove_unused_queues {}\n", DRAIN_LIMIT.as_secs())
 }
 
 fn render_queue(queue: &Queue<'_>) -> String {
@@ -46,10 +52,10 @@ fn render_queue(queue: &Queue<'_>) -> String {
         ("reorder", disturbance.reorder),
         ("corrupt", disturbance.corrupt),
     ] {
-        if percent > 0.0 {
-            options += &format!(" {name} {percent}%");
-        }
+        // A changed queue would keep a percentage that is left out.
+        options += &format!(" {name} {percent}%");
     }
+    options += &format!(" limit {QUEUE_PACKETS}");
     let exempt_types: Vec<_> = queue.exempt_types.iter().map(u8::to_string).collect();
     let mut text = format!("exempt_types='{}'\n", exempt_types.join(" "));
     text += "has tc && has ip || fail 'tc and ip (package iproute2) are needed to delay packets'\n";
@@ -63,9 +69,10 @@ fn render_queue(queue: &Queue<'_>) -> String {
 const FUNCTIONS: &str = r#"set -e
 trap '[ $? = 0 ] || exit 41' EXIT
 PATH=$PATH:/usr/sbin:/sbin
-set= said=
+set= said= old_devs= used_devs=
 fail() { echo "$*" >&2; exit 41; }
 has() { command -v "$1" >/dev/null 2>&1; }
+is_among() { case " $2 " in *" $1 "*) ;; *) return 1 ;; esac; }
 unfilter() {
     has $1 && $1 -w -S BANQUET-INPUT >/dev/null 2>&1 || return 0
     for hook in INPUT OUTPUT; do
@@ -88,11 +95,12 @@ delay_on_dev() {
     more=$(shift 3; echo "$*")
     family=ip protocol=ip
     case $1 in *:*) family=ip6 protocol=ipv6 ;; esac
-    if ! tc qdisc show dev "$dev" | grep -q '^qdisc prio ba9:'; then
-        said=$(tc qdisc add dev "$dev" root handle ba9: prio bands 4 \
-            priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 2>&1 &&
-            tc qdisc add dev "$dev" parent ba9:4 handle ba8: netem delay "$2us" "$3us" $more 2>&1) || {
-            tc qdisc del dev "$dev" root 2>/dev/null || :
+    if ! is_among "$dev" "$used_devs"; then
+        used_devs="$used_devs $dev"
+        said=$({ is_among "$dev" "$old_devs" || tc qdisc add dev "$dev" root handle ba9: prio bands 4 \
+            priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 2>&1; } &&
+            tc qdisc replace dev "$dev" parent ba9:4 handle ba8: netem delay "$2us" "$3us" $more 2>&1) || {
+            tc qdisc del dev "$dev" root handle ba9: 2>/dev/null || :
             fail "the kernel $(uname -r) has no netem, or $dev has its own root qdisc: $said"
         }
         for kind in $exempt_types; do
@@ -103,9 +111,23 @@ delay_on_dev() {
     tc filter add dev "$dev" parent ba9: protocol $protocol u32 \
         match $family dst "$1" flowid ba9:4
 }
+has_backlog() {
+    tc -s qdisc show dev "$1" | sed -n '/^qdisc netem ba8:/,/backlog/p' | grep -q 'backlog [^ ]* [1-9]'
+}
+remove_unused_queues() {
+    tenths=$(($1 * 10))
+    for dev in $old_devs; do
+        ! is_among "$dev" "$used_devs" || continue
+        while [ $tenths -gt 0 ] && has_backlog "$dev"; do
+            if sleep 0.2 2>/dev/null; then tenths=$((tenths - 2)); else sleep 1; tenths=$((tenths - 10)); fi
+        done
+        tc qdisc del dev "$dev" root
+    done
+}
 "#;
 
-/// Removes what an earlier call added, but for the table of nft.
+/// Removes what an earlier call added, but for the table of nft. The queues only lose their filters,
+/// because the removal of a queue discards its packets.
 const REMOVE: &str = r#"for names in /proc/net/ip_tables_names /proc/net/ip6_tables_names; do
     [ -r $names ] || continue
     while read -r name; do tables="$tables $name"; done <$names
@@ -115,7 +137,10 @@ if has tc; then
     queues=$(tc qdisc show 2>/dev/null || :)
     case $queues in *'qdisc prio ba9:'*)
         for dev in $(echo "$queues" | sed -n 's/^qdisc prio ba9: dev \([^ ]*\) root.*/\1/p'); do
-            tc qdisc del dev "$dev" root
+            old_devs="$old_devs $dev"
+            for pref in $(tc filter show dev "$dev" parent ba9: | sed -n 's/.* pref \([0-9]*\) .*/\1/p' | sort -u); do
+                tc filter del dev "$dev" parent ba9: pref "$pref"
+            done
         done ;;
     esac
 fi
@@ -124,8 +149,6 @@ fi
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
-    use std::time::Duration;
-
     use banquet_sdk::{Delay, Filter};
 
     use super::*;
@@ -224,9 +247,8 @@ mod tests {
             lines,
             [
                 "tc qdisc show",
-                "tc qdisc show dev eth7",
                 "tc qdisc add dev eth7 root handle ba9: prio bands 4 priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0",
-                "tc qdisc add dev eth7 parent ba9:4 handle ba8: netem delay 100000us 5000us",
+                "tc qdisc replace dev eth7 parent ba9:4 handle ba8: netem delay 100000us 5000us duplicate 0% reorder 0% corrupt 0% limit 100000",
                 "tc filter add dev eth7 parent ba9: protocol ipv6 pref 1 u32 match ip6 protocol 58 0xff match u8 135 0xff at 40 flowid ba9:1",
                 "tc filter add dev eth7 parent ba9: protocol ipv6 pref 1 u32 match ip6 protocol 58 0xff match u8 136 0xff at 40 flowid ba9:1",
                 "tc filter add dev eth7 parent ba9: protocol ip u32 match ip dst 10.0.0.3 flowid ba9:4",
@@ -244,6 +266,21 @@ mod tests {
             .filter(|it| it.starts_with("tc qdisc del"))
             .collect();
         assert_eq!(removed, ["tc qdisc del dev eth7 root"]);
+    }
+
+    #[test]
+    fn healing_removes_a_queue_that_never_drains() {
+        let shows =
+            "printf '%s\\n' 'qdisc prio ba9: dev eth7 root' 'qdisc netem ba8:' ' backlog 90b 1p'";
+        // This `sleep` takes no time, and knows no fractions.
+        let script = format!("sleep() {{ [ $1 = 1 ]; }}\n{}", script(&Links::default()));
+        let (log, ended) = with_stand_ins(&script, shows);
+        assert!(ended.status.success(), "{ended:?}");
+        assert_eq!(
+            log.matches("tc -s qdisc").count() as u64,
+            DRAIN_LIMIT.as_secs()
+        );
+        assert!(log.ends_with("tc qdisc del dev eth7 root\n"), "{log}");
     }
 
     #[test]
@@ -279,6 +316,9 @@ mod tests {
             said.contains("has no netem") && said.contains("kind is unknown"),
             "{said}"
         );
-        assert!(log.ends_with("tc qdisc del dev eth7 root\n"), "{log}");
+        assert!(
+            log.ends_with("tc qdisc del dev eth7 root handle ba9:\n"),
+            "{log}"
+        );
     }
 }

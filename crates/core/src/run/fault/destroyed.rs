@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use banquet_sdk_tools::links::DRAIN_LIMIT;
+
+use super::holders::has_disturbance;
 use super::links::{is_cut_off, put_those, set_links};
 use super::power::undo_power;
 use super::rules::Rules;
@@ -21,7 +24,12 @@ pub(in crate::run) async fn unlink(job: &Job<'_>, member: &Member, scope: &Scope
     if !is_cut_off(job, member) {
         return false;
     }
-    let scope = scope.within(Some(&TimeLimit::new(LAST, "that of healing")));
+    let limit = if has_disturbance(job) {
+        LAST + DRAIN_LIMIT
+    } else {
+        LAST
+    };
+    let scope = scope.within(Some(&TimeLimit::new(limit, "that of healing")));
     let unlinked = async {
         let frozen = job
             .ledger

@@ -11,18 +11,24 @@ mod matching;
 mod netem;
 
 use std::io;
+use std::time::Duration;
 
 use banquet_sdk::link_control::{Effect, Interfaces, PeerRule};
 use banquet_sdk::{Error, ErrorKind, Result};
+use tokio::time::{Instant, sleep};
 
 use super::hints::advise_on_modules;
-use super::rules::{Direction, Rule, needs_holders};
+use super::rules::{Direction, Rule, find_queue, needs_holders};
 use crate::addresses::{KERNEL_FILES, parse};
 use crate::monitor::Stack;
 use crate::netlink::nftables::{self, DELETE_RULES, DELETE_TABLE, NEW_TABLE, Table};
 use crate::netlink::{CREATE, NETFILTER, ROUTE, check_replies};
 use crate::tasks::join_all;
 pub use matching::match_packets;
+
+/// How long healing waits for the packets in netem.
+const DRAIN_LIMIT: Duration = Duration::from_secs(5);
+const DRAIN_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Leaves `assigned` to the driver. `None` if the kernel has no nftables.
 pub async fn read_interfaces(stack: &dyn Stack) -> io::Result<Option<Interfaces>> {
@@ -43,7 +49,8 @@ pub async fn read_interfaces(stack: &dyn Stack) -> io::Result<Option<Interfaces>
     Ok(Some(interfaces))
 }
 
-/// Replaces all rules but those that disturb incoming packets. Returns whether there was a filter.
+/// Replaces all rules but those that disturb incoming packets. Returns whether the script has nothing to
+/// heal: there was a filter, or a queue must stay for its packets.
 pub async fn apply(stack: &dyn Stack, rules: &[Rule]) -> Result<bool> {
     let (tables, routing) = tokio::try_join!(
         stack.netlink(NETFILTER, vec![nftables::list_tables()]),
@@ -53,8 +60,8 @@ pub async fn apply(stack: &dyn Stack, rules: &[Rule]) -> Result<bool> {
     let ours = [filter::TABLE, frames::TABLE].into_iter();
     let old = Vec::from_iter(ours.filter(|it| it.is_listed_in(&tables)));
     replace_tables(stack, &old, rules, &devices::parse(&routing)).await?;
-    replace_netem(stack, &netem::roots(&routing), rules).await?;
-    Ok(!old.is_empty())
+    let is_draining = replace_netem(stack, &netem::roots(&routing), rules).await?;
+    Ok(!old.is_empty() || is_draining)
 }
 
 /// Whether the script, which also knows iptables, can take over after `error`. It has the addresses of
@@ -118,10 +125,13 @@ fn explain_refusal(error: &io::Error, rules: &[Rule]) -> Error {
         .hint("`partition` and `drop` also work with iptables; a container then needs it in its image, and `cap_add: NET_ADMIN`.")
 }
 
-async fn replace_netem(stack: &dyn Stack, roots: &[netem::Root], rules: &[Rule]) -> Result<()> {
-    change_queues(stack, netem::remove(roots)).await?;
-    let Err(error) = change_queues(stack, netem::add(roots, rules)).await else {
-        return Ok(());
+/// Returns whether a queue stays only for its packets.
+async fn replace_netem(stack: &dyn Stack, roots: &[netem::Root], rules: &[Rule]) -> Result<bool> {
+    let Some(queue) = find_queue(rules) else {
+        return Ok(!drain_netem(stack, roots).await?);
+    };
+    let Err(error) = change_queues(stack, netem::set(roots, &queue)).await else {
+        return Ok(false);
     };
     let roots = netem::roots(&stack.netlink(ROUTE, vec![netem::list()]).await?);
     change_queues(stack, netem::remove(&roots)).await?;
@@ -129,6 +139,25 @@ async fn replace_netem(stack: &dyn Stack, roots: &[netem::Root], rules: &[Rule])
         format!("the kernel has no netem, or the machine has its own root qdisc: {error}");
     Err(Error::unsupported(message)
         .hint("A fault with sides, such as `delay A > B`, needs no netem."))
+}
+
+/// Removes the queues once they are empty, and returns whether they are gone. Netem cannot release a packet
+/// early, so after a long delay they stay, without filters, until the next change of the rules.
+async fn drain_netem(stack: &dyn Stack, roots: &[netem::Root]) -> io::Result<bool> {
+    let removal = netem::remove(roots);
+    if removal.is_empty() {
+        return Ok(true);
+    }
+    change_queues(stack, netem::remove_filters(roots)).await?;
+    let deadline = Instant::now() + DRAIN_LIMIT;
+    while let Some(delay) = netem::find_backlog(&stack.netlink(ROUTE, vec![netem::list()]).await?) {
+        if delay > DRAIN_LIMIT || Instant::now() >= deadline {
+            return Ok(false);
+        }
+        sleep(DRAIN_INTERVAL).await;
+    }
+    change_queues(stack, removal).await?;
+    Ok(true)
 }
 
 async fn change_queues(stack: &dyn Stack, messages: Vec<u8>) -> io::Result<()> {

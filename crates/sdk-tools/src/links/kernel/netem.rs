@@ -5,15 +5,24 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use crate::links::rules::{Disturbance, Rule, find_queue};
+use crate::links::rules::{Disturbance, QUEUE_PACKETS, Queue};
 use crate::netlink::{
-    CREATE, DUMP, EXCLUSIVE, attribute, error_codes, message, messages, text, word,
+    CREATE, DUMP, EXCLUSIVE, attribute, error_codes, find_attribute, message, messages, text, word,
 };
 
 const NEW_QUEUE: u16 = 36;
 const DELETE_QUEUE: u16 = 37;
 const GET_QUEUE: u16 = 38;
 const NEW_FILTER: u16 = 44;
+const DELETE_FILTER: u16 = 45;
+
+/// `NLM_F_REPLACE`.
+const REPLACE: u16 = 0x100;
+const QUEUE_HEADER: usize = 20;
+const OPTIONS: u16 = 2;
+const TICK: Duration = Duration::from_nanos(64);
+/// `TCA_STATS_QUEUE` in `TCA_STATS2`, which begins with the number of waiting packets.
+const QUEUE_STATISTICS: [u16; 2] = [7, 3];
 
 /// `ETH_P_IP` and `ETH_P_IPV6` in `linux/if_ether.h`.
 const IPV4: u16 = 0x0800;
@@ -26,8 +35,6 @@ const PRIO: u32 = 0xba9 << 16;
 const FAST_BAND: u32 = PRIO | 1;
 const SLOW_BAND: u32 = PRIO | 4;
 const NETEM: u32 = 0xba8 << 16;
-/// The most packets that wait in netem, as with `tc`.
-const LIMIT: u32 = 1000;
 
 /// The root queue of an interface.
 pub struct Root {
@@ -62,34 +69,50 @@ pub fn roots(replies: &[u8]) -> Vec<Root> {
     messages(replies).filter_map(root).collect()
 }
 
-/// Removes our queues, and no others.
-pub fn remove(roots: &[Root]) -> Vec<u8> {
-    let ours = roots.iter().filter(|root| root.handle == PRIO);
-    ours.flat_map(|root| {
-        message(
-            DELETE_QUEUE,
-            0,
-            &[&words(&[0, root.interface, PRIO, ROOT, 0])],
-        )
-    })
-    .collect()
+/// The delay of a queue of ours that holds packets, in the replies to [`list`]. The kernel reports at most
+/// about four minutes.
+pub fn find_backlog(replies: &[u8]) -> Option<Duration> {
+    messages(replies)
+        .filter(|(kind, body)| *kind == NEW_QUEUE && word(body, 8) == Some(NETEM))
+        .find_map(|(_, body)| {
+            let attributes = body.get(QUEUE_HEADER..)?;
+            let packets = word(find_attribute(attributes, &QUEUE_STATISTICS)?, 0)?;
+            let ticks = word(find_attribute(attributes, &[OPTIONS])?, 0)?;
+            (packets > 0).then(|| TICK * ticks)
+        })
 }
 
-/// Adds the queues that `rules` need; empty if they need none.
-pub fn add(roots: &[Root], rules: &[Rule]) -> Vec<u8> {
-    let Some(queue) = find_queue(rules) else {
-        return Vec::new();
-    };
+/// Removes our queues with the packets in them, and no other queues.
+pub fn remove(roots: &[Root]) -> Vec<u8> {
+    delete_on_our_roots(roots, DELETE_QUEUE, PRIO, ROOT)
+}
+
+/// Lets new packets bypass netem.
+pub fn remove_filters(roots: &[Root]) -> Vec<u8> {
+    delete_on_our_roots(roots, DELETE_FILTER, 0, PRIO)
+}
+
+fn delete_on_our_roots(roots: &[Root], kind: u16, handle: u32, parent: u32) -> Vec<u8> {
+    let ours = roots.iter().filter(|root| root.handle == PRIO);
+    ours.flat_map(|root| message(kind, 0, &[&words(&[0, root.interface, handle, parent, 0])]))
+        .collect()
+}
+
+/// Adds our queues, or changes them in place, which keeps their packets.
+pub fn set(roots: &[Root], queue: &Queue<'_>) -> Vec<u8> {
     let netem = netem_options(&queue.disturbance);
-    let mut all = Vec::new();
+    let mut all = remove_filters(roots);
     for root in roots {
         let mut create = |kind, [handle, parent, info]: [u32; 3], name, options: &[u8]| {
             let place = words(&[0, root.interface, handle, parent, info]);
-            let body = [&place[..], &text(1, name), &attribute(2, options)];
-            all.extend(message(kind, CREATE | EXCLUSIVE, &body));
+            let body = [&place[..], &text(1, name), &attribute(OPTIONS, options)];
+            let mode = if handle == NETEM { REPLACE } else { EXCLUSIVE };
+            all.extend(message(kind, CREATE | mode, &body));
         };
-        // Four bands, and all priorities go to the first.
-        create(NEW_QUEUE, [PRIO, ROOT, 0], "prio", &words(&[4, 0, 0, 0, 0]));
+        if root.handle != PRIO {
+            // Four bands, and all priorities go to the first.
+            create(NEW_QUEUE, [PRIO, ROOT, 0], "prio", &words(&[4, 0, 0, 0, 0]));
+        }
         create(NEW_QUEUE, [NETEM, SLOW_BAND, 0], "netem", &netem);
         for kind in &queue.exempt_types {
             // Preference 1 comes before those that the kernel chooses.
@@ -114,15 +137,20 @@ fn netem_options(disturbance: &Disturbance) -> Vec<u8> {
         corrupt,
     } = *disturbance;
     let nanos = |time: Duration| i64::try_from(time.as_nanos()).unwrap_or(i64::MAX);
-    let ticks = |time| u32::try_from(nanos(time) / 64).unwrap_or(u32::MAX);
+    let ticks = |time| u32::try_from(nanos(time) / nanos(TICK)).unwrap_or(u32::MAX);
     let (loss, gap) = (0, u32::from(reorder > 0.0));
     let (latency, jitter) = (ticks(delay.by), ticks(delay.jitter));
-    let mut options = words(&[latency, LIMIT, loss, gap, probability(duplicate), jitter]);
-    // The kernel keeps a probability and its correlation.
+    let mut options = words(&[
+        latency,
+        QUEUE_PACKETS,
+        loss,
+        gap,
+        probability(duplicate),
+        jitter,
+    ]);
+    // A probability and its correlation. A changed queue would keep one that is left out.
     for (kind, percent) in [(3, reorder), (4, corrupt)] {
-        if percent > 0.0 {
-            options.extend(attribute(kind, &words(&[probability(percent), 0])));
-        }
+        options.extend(attribute(kind, &words(&[probability(percent), 0])));
     }
     options.extend(attribute(10, &nanos(delay.by).to_le_bytes()));
     options.extend(attribute(11, &nanos(delay.jitter).to_le_bytes()));
@@ -169,7 +197,7 @@ fn words(values: &[u32]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use crate::links::rules::derive_rules;
+    use crate::links::rules::{derive_rules, find_queue};
     use banquet_sdk::{Delay, Filter, Links};
 
     use super::*;
@@ -198,10 +226,11 @@ mod tests {
             interface: 2,
             handle: 0,
         };
-        let sent = hex(&add(&[root], &derive_rules(&links, &[])));
+        let rules = derive_rules(&links, &[]);
+        let sent = hex(&set(&[root], &find_queue(&rules).unwrap()));
         for expected in [
             "0400000000000000000000000000000000000000",
-            "84d71700e80300000000000001000000cdcccc0c2d3101000c00030000000040000000000c00040014ae470100000000",
+            "84d71700a08601000000000001000000cdcccc0c2d3101000c00030000000040000000000c00040014ae470100000000",
             "080001000400a90b2400050001000100000000000000000000000000ffffffff0a0000031000000000000000",
             "5400050001000400000000000000000000000000fffffffffd0000001800000000000000",
             "ffffffff000000022400000000000000",
