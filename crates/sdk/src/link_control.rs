@@ -50,6 +50,9 @@ pub struct Interfaces {
     pub macs: Vec<Mac>,
     /// Whether it can delay, duplicate, reorder and corrupt outgoing packets as [`Links`] says.
     pub can_disturb_outgoing: bool,
+    /// Whether [`Effect::Disturb`] on this machine is better than a disturbance at the sender.
+    #[doc(hidden)]
+    pub prefers_disturbing_incoming: bool,
     /// Whether its own kernel would have the rules that lose or reject packets, and has none now.
     pub lacks_filter: bool,
 }

@@ -468,14 +468,17 @@ impl LinkControl for Docker {
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         let engine = self.connect(cx, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
-        links::read_interfaces(
-            &self
-                .shared
-                .reach
-                .look_up_stack(&engine, &cx.identity, id)
-                .await?,
-        )
-        .await
+        let reach = &self.shared.reach;
+        let member = reach.look_up_stack(&engine, &cx.identity, id).await?;
+        let mut interfaces = links::read_interfaces(&member).await?;
+        // Podman starts no holder beside a paused container.
+        if let Some(interfaces) = &mut interfaces
+            && interfaces.can_disturb_outgoing
+            && self.shared.images.pulls.traits(&engine).await?.is_podman
+        {
+            interfaces.prefers_disturbing_incoming = false;
+        }
+        Ok(interfaces)
     }
 
     async fn set_rules(

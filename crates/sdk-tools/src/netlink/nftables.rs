@@ -83,8 +83,16 @@ pub fn list_tables() -> Vec<u8> {
 
 /// Makes `messages` take effect together or not at all.
 pub fn transaction(messages: &[Vec<u8>]) -> Vec<u8> {
-    let edge = |kind| message(kind, 0, &[&[0, 0, 0, SUBSYSTEM]]);
-    [edge(BATCH_BEGIN), messages.concat(), edge(BATCH_END)].concat()
+    [dry_run(messages), mark_batch(BATCH_END)].concat()
+}
+
+/// A transaction without its end, which the kernel checks and then discards.
+pub(crate) fn dry_run(messages: &[Vec<u8>]) -> Vec<u8> {
+    [mark_batch(BATCH_BEGIN), messages.concat()].concat()
+}
+
+fn mark_batch(kind: u16) -> Vec<u8> {
+    message(kind, 0, &[&[0, 0, 0, SUBSYSTEM]])
 }
 
 /// The attributes that attach a chain of the type `kind` to a hook.

@@ -19,7 +19,7 @@ use crate::wire::{Request, Target};
 impl LinkControl for Helper {
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         let stack = self.open_stack(cx, state).await?;
-        Ok(kernel::read_interfaces(&stack)
+        Ok(holders::read_interfaces(&stack)
             .await?
             .map(|mut interfaces| {
                 interfaces

@@ -5,7 +5,7 @@ use std::time::Duration;
 use banquet_sdk_tools::links::DRAIN_LIMIT;
 
 use super::holders::has_disturbance;
-use super::links::{is_cut_off, put_those, set_links};
+use super::links::{disturbs_all_peers, is_cut_off, put_those, set_links};
 use super::power::undo_power;
 use super::rules::Rules;
 use crate::matrix::TimeLimit;
@@ -59,7 +59,8 @@ pub(in crate::run) async fn lost(
 ) -> Result<(), Failure> {
     let name = &member.instance.name;
     let mut concerned = job.ledger.broken();
-    concerned.retain(|it| it.concerns(name));
+    // Without this member, a delay may move from its sender to the receivers.
+    concerned.retain(|fault| fault.concerns(name) || disturbs_all_peers(fault));
     if concerned.is_empty() {
         return Ok(());
     }

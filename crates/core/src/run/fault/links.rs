@@ -272,7 +272,7 @@ fn has_rules_on(job: &Job<'_>, fault: &LedgerEntry, member: &Member) -> bool {
     })
 }
 
-fn disturbs_all_peers(fault: &LedgerEntry) -> bool {
+pub(super) fn disturbs_all_peers(fault: &LedgerEntry) -> bool {
     fault
         .link_effect()
         .is_some_and(|it| it.disturbs() && it.peers == PeerSet::All)

@@ -9,8 +9,10 @@ mod table;
 #[cfg(target_os = "linux")]
 mod trial;
 
+use std::io;
 use std::time::Duration;
 
+use banquet_sdk::link_control::Interfaces;
 use banquet_sdk::{Error, Result, State, async_trait};
 use tokio::time::{Instant, sleep};
 
@@ -39,6 +41,26 @@ pub trait Launcher: Sync {
 
     /// Removes whatever is left of a holder, which may never have started.
     async fn remove(&self, holder: &Holder) -> Result<()>;
+}
+
+/// Like [`kernel::read_interfaces`], and also chooses between holders and netem.
+pub async fn read_interfaces(stack: &dyn Stack) -> io::Result<Option<Interfaces>> {
+    let Some(mut interfaces) = kernel::read_interfaces(stack).await? else {
+        return Ok(None);
+    };
+    interfaces.prefers_disturbing_incoming = !interfaces.can_disturb_outgoing
+        || (can_buffer_bursts(stack).await && table::is_supported(stack).await?);
+    Ok(Some(interfaces))
+}
+
+/// In a user namespace, a holder's socket cannot exceed `net.core.rmem_max`, which is usually a few hundred
+/// packets. The kernel drops the rest of a burst if the holder is late.
+async fn can_buffer_bursts(stack: &dyn Stack) -> bool {
+    // `net` is in the directory of a process, whether the stack reads below /proc or /proc/PID.
+    let map = stack.read_proc("net/../uid_map").await;
+    // A kernel without user namespaces has no such file.
+    map.ok()
+        .is_none_or(|map| map.split_whitespace().eq(["0", "0", "4294967295"]))
 }
 
 /// Like [`kernel::apply`], and also replaces the rules that disturb incoming packets.

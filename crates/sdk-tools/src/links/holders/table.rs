@@ -9,7 +9,7 @@ use crate::links::kernel::match_packets;
 use crate::links::rules::{Action, Direction, Rule};
 use crate::monitor::Stack;
 use crate::netlink::nftables::{
-    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, JUMP, NEW_TABLE, Table,
+    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, IPV4, JUMP, NEW_TABLE, Table,
     expression, meta, number, verdict,
 };
 use crate::netlink::{CREATE, NETFILTER, attribute, check_replies, error_codes, message, text};
@@ -31,10 +31,38 @@ const DELETE_CHAIN: u8 = 5;
 const META_INPUT_INTERFACE: u32 = 4;
 const LOOPBACK: u32 = 1;
 const QUEUE_VERDICT: u16 = 0x301;
+/// Asks nft_compat for an extension of iptables.
+const GET_EXTENSION: u16 = 0xb00;
+const TARGET_REVISION: u32 = 3;
 /// Packets pass if no process has the queue.
 const BYPASS: u16 = 1;
 const EPERM: u32 = 1;
 const ENODEV: u32 = 19;
+
+/// Whether the kernel has the modules for [`create_chain`]. It changes nothing.
+pub async fn is_supported(stack: &dyn Stack) -> io::Result<bool> {
+    if !matches!(probe_queue(stack, 0).await?, Some(ENODEV | EPERM)) {
+        return Ok(false);
+    }
+    let is_target = 1;
+    let extension = [
+        text(1, "NFQUEUE"),
+        number(2, TARGET_REVISION),
+        number(3, is_target),
+    ];
+    let query = message(GET_EXTENSION, 0, &[&[IPV4, 0, 0, 0], &extension.concat()]);
+    // The dry run comes last, because the kernel takes milliseconds to undo it.
+    let dry_run = nftables::dry_run(&[
+        TABLE.request(NEW_TABLE, CREATE, &[]),
+        TABLE.chain("trial", &[], &[queue_natively(0)]),
+    ]);
+    for request in [query, dry_run] {
+        if check_replies(&stack.netlink(NETFILTER, vec![request]).await?).is_ok() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
 
 /// Creates a chain that leads to `queue`. No packet enters it yet.
 pub async fn create_chain(stack: &dyn Stack, name: &str, queue: u16) -> Result<()> {
@@ -111,13 +139,13 @@ fn encode_rule(rule: &Rule, holders: &[Holder]) -> Vec<Expressions> {
 
 /// The target of iptables, with a padded `struct xt_NFQ_info_v3`.
 fn queue_with_xtables(queue: u16) -> Expressions {
-    let (revision, queue_count) = (3, 1);
+    let queue_count = 1;
     let info = [queue, queue_count, BYPASS, 0].map(u16::to_le_bytes);
     expression(
         "target",
         &[
             text(1, "NFQUEUE"),
-            number(2, revision),
+            number(2, TARGET_REVISION),
             attribute(3, info.as_flattened()),
         ],
     )

@@ -12,7 +12,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::{Context, Error, ErrorKind, LinkFault, Links, Result, State, Status};
 use banquet_sdk_tools::links::holders::{
-    apply, explain_missing_support, kernel_cannot_delay, remove_all,
+    self as packet_holders, apply, explain_missing_support, kernel_cannot_delay, remove_all,
 };
 use banquet_sdk_tools::links::rules::derive_rules_with;
 use banquet_sdk_tools::links::{kernel, shared_limits};
@@ -57,11 +57,12 @@ pub async fn read_interfaces(member: &Destination<'_>) -> Result<Option<Interfac
         }
         Err(error) => return Err(error),
     };
-    Ok(kernel::read_interfaces(&*stack)
+    Ok(packet_holders::read_interfaces(&*stack)
         .await?
         .map(|mut interfaces| {
             interfaces.assigned = addresses::assigned(&member.container);
             interfaces.assigned.sort();
+            interfaces.prefers_disturbing_incoming &= missing_program().is_none();
             interfaces
         }))
 }

@@ -382,7 +382,44 @@ mod tests {
     }
 
     #[test]
-    fn delay_is_at_the_sender_with_netem_and_otherwise_at_the_receivers() {
+    fn delay_avoids_netem_if_all_members_can_hold_packets() {
+        let holding = |name, address, mac| {
+            let mut host = linked(name, address, &[mac]);
+            let interfaces = host.addresses.interfaces.as_mut().unwrap();
+            interfaces.can_disturb_outgoing = true;
+            interfaces.prefers_disturbing_incoming = true;
+            host
+        };
+        let stopped = || Host {
+            presence: Presence::Off,
+            ..host("c", "10.0.0.3")
+        };
+        let mut never_listed = stopped();
+        never_listed.addresses.listed.clear();
+        let faults = [broken(Damage::Delay { by: 5, jitter: 0 }, &[&["a"]])];
+        for (third, is_held) in [
+            (holding("c", "10.0.0.3", 3), true),
+            (host("c", "127.0.0.1"), true),
+            (never_listed, true),
+            (linked("c", "10.0.0.3", &[3]), false),
+            (host("c", "10.0.0.3"), false),
+            (stopped(), false),
+        ] {
+            let case = format!("{third:?}");
+            let network = Network::new(vec![
+                holding("a", "10.0.0.1", 1),
+                holding("b", "10.0.0.2", 2),
+                third,
+            ]);
+            let [a, b, c] = ["a", "b", "c"].map(|name| network.rules_of(name, &faults));
+            assert_eq!(a.links.delay.is_none(), is_held, "{case}");
+            assert_eq!(b.peer_rules.len(), usize::from(is_held), "{case}");
+            assert!(c.gaps.is_empty(), "{case}");
+        }
+    }
+
+    #[test]
+    fn delay_towards_another_driver_needs_netem() {
         let faults = [5, 9].map(|by| broken(Damage::Delay { by, jitter: 0 }, &[&["a"]]));
         for has_netem in [true, false] {
             let mut sender = linked("a", "10.0.0.1", &[1]);

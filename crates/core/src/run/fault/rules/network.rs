@@ -48,6 +48,16 @@ impl Host<'_> {
         !is_link_local && !is_assigned && !self.addresses.primary.contains(&address)
     }
 
+    /// Whether the packets to it are better delayed by their senders. A member that is switched off must keep
+    /// its answer, because the rules of the others are not set again then.
+    fn prefers_disturbing_senders(&self) -> bool {
+        if let Some(interfaces) = &self.addresses.interfaces {
+            return !interfaces.prefers_disturbing_incoming;
+        }
+        let is_unknown = self.addresses.is_starting || self.addresses.listed.is_empty();
+        self.is_workstation || (!is_unknown && self.external_addresses().next().is_some())
+    }
+
     pub(super) fn macs(&self) -> impl Iterator<Item = Mac> {
         self.addresses
             .interfaces
@@ -73,6 +83,8 @@ pub(in crate::run::fault) struct Network<'a> {
     /// Indices of hosts.
     pub(super) owners: HashMap<IpAddr, BTreeSet<usize>>,
     pub(super) mac_owners: HashMap<Mac, BTreeSet<usize>>,
+    /// Whether the receivers delay packets even if their sender could.
+    pub(super) disturbs_at_receivers: bool,
 }
 
 impl<'a> Network<'a> {
@@ -80,6 +92,7 @@ impl<'a> Network<'a> {
         Self {
             owners: find_owners(&hosts, |it| it.external_addresses().collect()),
             mac_owners: find_owners(&hosts, |it| it.macs().collect()),
+            disturbs_at_receivers: !hosts.iter().any(Host::prefers_disturbing_senders),
             hosts,
         }
     }

@@ -30,7 +30,8 @@ impl Network<'_> {
             return effect.needs_peer_rules() || (effect.peers.has_sides() && !effect.is_cut);
         }
         // Two delays of one packet would add up, unless they are in the same place.
-        !interfaces.can_disturb_outgoing
+        self.disturbs_at_receivers
+            || !interfaces.can_disturb_outgoing
             || all.iter().any(|(it, fault)| {
                 it.disturbs() && it.needs_peer_rules() && fault.concerns(host.name)
             })
