@@ -140,6 +140,11 @@ install_requirement() {
         install_for_qemu
         fixtures/known-failures/unsynced-writes/build
         ;;
+    stock-kernel)
+        install_debian_packages cpio kmod xz-utils
+        install_qemu
+        fixtures/stock-kernel/build
+        ;;
     opentofu) install_conda_package opentofu tofu ;;
     providers) install_providers ;;
     moto) install_for_ec2 ;;

@@ -10,4 +10,5 @@ pub(crate) mod links;
 pub(crate) mod over_ssh;
 pub(crate) mod power;
 pub(crate) mod single_step;
+pub(crate) mod stock_kernel;
 pub(crate) mod undoing;

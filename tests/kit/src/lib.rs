@@ -6,6 +6,7 @@
 //! - [`require`] and [`ignore_without`] name the requirements of a test.
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`network_faults`] tests the effects of a back end of network faults.
+//! - [`stock_kernel`] runs tests on Debian's kernel.
 //! - [`monitoring`] tests the monitor of a driver.
 //! - [`opentofu`] keeps that tool away from registries.
 //! - [`releases`] has the files that releases stored.
@@ -29,6 +30,7 @@ pub mod releases;
 mod requirements;
 pub mod serve;
 pub mod stand_ins;
+pub mod stock_kernel;
 
 pub use banquet_test_macros::ignore_without;
 pub use command::{Project, Ran, Running, kitchen_path};

@@ -92,6 +92,10 @@ fn check_requirement(need: &str) -> Result<(), String> {
             .and_then(|()| small_guest().map(drop)),
         "qemu-nats" if repository().join(NATS_RECIPE).join("images/version").exists() => check_requirement("qemu"),
         "qemu-nats" => Err(format!("run {NATS_RECIPE}/build")),
+        "stock-kernel" if repository().join("fixtures/stock-kernel/images/version").exists() => {
+            check_command("qemu-system-x86_64", &["--version"])
+        }
+        "stock-kernel" => Err("run fixtures/stock-kernel/build".into()),
         "opentofu" => check_command("tofu", &["version"]),
         "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
         "metal" => crate::stand_ins::lab::check(),

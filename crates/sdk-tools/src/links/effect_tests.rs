@@ -2,14 +2,16 @@
 
 use std::process::Command;
 
-use banquet_test_kit::network_faults::{Namespaces, Network, check, scenarios};
-use banquet_test_kit::require;
+use banquet_test_kit::network_faults::{
+    Faults, Host, Namespaces, check, check_waiting_packets, scenarios,
+};
+use banquet_test_kit::{require, stock_kernel};
 
 use super::rules::derive_rules;
 use super::script::render_script;
 
 /// `prelude` runs before each script.
-fn create_network(prelude: &'static str) -> impl Network {
+fn create_network(prelude: &'static str) -> Namespaces<impl Fn(&Faults) + Sync> {
     Namespaces::new(move |faults| {
         let script = format!(
             "{prelude}\n{}",
@@ -50,4 +52,19 @@ fn netem_disturbs_packets() {
     require("nftables");
     require("netem");
     check(&mut create_network(""), &scenarios::queues());
+}
+
+#[test]
+#[ignore = "needs nftables, netem, root"]
+fn netem_loses_no_waiting_packet() {
+    require("root");
+    require("nftables");
+    require("netem");
+    check_waiting_packets(&mut create_network(""), Host::Member);
+}
+
+#[test]
+#[ignore = "needs stock-kernel"]
+fn stock_kernel_has_the_same_effects() {
+    stock_kernel::run_tests("links::effect_tests::");
 }

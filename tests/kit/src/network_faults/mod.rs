@@ -29,11 +29,34 @@ pub fn check(network: &mut impl Network, scenarios: &[Scenario]) {
     assert!(failures.is_empty(), "\n{}", failures.join("\n"));
 }
 
-fn run_scenario(network: &mut impl Network, scenario: &Scenario, family: Family) -> Vec<String> {
-    // The scenario's faults must replace this one.
-    let mut earlier = Faults::default();
-    earlier.links.cut = [Host::Peer.addresses(), Host::Bystander.addresses()].concat();
-    network.set_faults(Host::Member, &earlier);
+/// For each of [`scenarios::changes_of_a_delay`], sends a burst from `sender` into the earlier delay, and then
+/// sets the scenario's faults. Panics unless each packet arrives.
+#[cfg(target_os = "linux")]
+#[track_caller]
+pub fn check_waiting_packets<F: Fn(&Faults) + Sync>(network: &mut Namespaces<F>, sender: Host) {
+    // Three times the default limit of netem.
+    const BURST: usize = 3000;
+    let receiver = if sender == Host::Member {
+        Host::Peer
+    } else {
+        Host::Member
+    };
+    let mut failures = Vec::new();
+    for scenario in scenarios::changes_of_a_delay(sender) {
+        network.set_faults(Host::Member, &scenario.earlier);
+        let socket = network.send_burst(sender, receiver, BURST);
+        set_faults(network, &scenario);
+        let arrived = network.count_arrivals(&socket);
+        if arrived != BURST {
+            failures.push(format!("{}: {arrived} of {BURST} arrived", scenario.name));
+        }
+        network.set_faults(Host::Member, &Faults::default());
+        assert!(!network.has_netem(), "{}: a queue is left", scenario.name);
+    }
+    assert!(failures.is_empty(), "\n{}", failures.join("\n"));
+}
+
+fn set_faults(network: &mut impl Network, scenario: &Scenario) {
     for (host, faults) in &scenario.faults {
         let mut faults = faults.clone();
         for rule in &mut faults.peer_rules {
@@ -41,6 +64,11 @@ fn run_scenario(network: &mut impl Network, scenario: &Scenario, family: Family)
         }
         network.set_faults(*host, &faults);
     }
+}
+
+fn run_scenario(network: &mut impl Network, scenario: &Scenario, family: Family) -> Vec<String> {
+    network.set_faults(Host::Member, &scenario.earlier);
+    set_faults(network, scenario);
     let mut failures = Vec::new();
     for probe in &scenario.probes {
         failures.extend(probe.run(network, family).err());

@@ -12,6 +12,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::link_control::Mac;
+use banquet_sdk_tools::netlink::{DUMP, find_attribute, message, messages, word};
 use banquet_sdk_tools::procfs::stat_of;
 use rustix::io::Errno;
 use rustix::net::{self, AddressFamily, Protocol, RecvFlags, SendFlags, SocketFlags, SocketType};
@@ -22,6 +23,8 @@ use crate::process::output_of;
 
 const DEADLINE: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
+/// How long to wait for a packet that has left its queue.
+const LINGER: Duration = Duration::from_millis(200);
 /// Both ends have it, so they need neither ARP nor neighbour discovery.
 const MAC: &str = "02:00:00:00:00:01";
 /// No fault names these addresses.
@@ -29,7 +32,7 @@ const MARKER_ADDRESSES: [[u8; 4]; 2] = [[10, 78, 0, 201], [10, 78, 0, 202]];
 /// A socket of this protocol sends packets that have their IP header.
 const RAW_PROTOCOL: u8 = 255;
 
-/// Needs root, `ip` and `tc`.
+/// Needs root and `ip`.
 pub struct Namespaces<F> {
     sides: [Namespace; 2],
     /// A connected socket on each side.
@@ -67,6 +70,36 @@ impl<F: Fn(&Faults) + Sync> Namespaces<F> {
             _listeners: listeners,
             back_end,
         }
+    }
+
+    /// Sends datagrams without a pause. Returns the socket that receives them.
+    pub(super) fn send_burst(&self, from: Host, to: Host, count: usize) -> UdpSocket {
+        let [sender, receiver] =
+            [from, to].map(|host| self.sides[side_of(host)].bind_udp(host.ipv4().into(), LINGER));
+        net::sockopt::set_socket_recv_buffer_size_force(&receiver, 16 << 20).unwrap();
+        sender.connect(receiver.local_addr().unwrap()).unwrap();
+        for _ in 0..count {
+            sender.send(&[0]).unwrap();
+        }
+        receiver
+    }
+
+    /// Counts the datagrams at `receiver` once the member holds none.
+    pub(super) fn count_arrivals(&self, receiver: &UdpSocket) -> usize {
+        let member = &self.sides[side_of(Host::Member)];
+        member.enter(|| {
+            wait_until("the queues are empty", || {
+                std::thread::sleep(LINGER);
+                !has_queued_packets() && !member.has_held_packets()
+            });
+        });
+        std::iter::from_fn(|| receiver.recv(&mut [0]).ok()).count()
+    }
+
+    pub(super) fn has_netem(&self) -> bool {
+        !self.sides[side_of(Host::Member)]
+            .enter(list_netem_backlogs)
+            .is_empty()
     }
 
     /// Sends a marker to the other side and back. A processor handles its packets in order, so
@@ -175,11 +208,32 @@ fn connect_sides(sides: &[Namespace; 2]) {
 
 /// Whether a queue in the namespace of this thread holds a packet.
 fn has_queued_packets() -> bool {
-    let statistics = output_of(Command::new("tc").args(["-s", "qdisc", "show", "dev", "eth0"]));
-    statistics
-        .split("backlog ")
-        .skip(1)
-        .any(|rest| !rest.starts_with("0b 0p"))
+    list_netem_backlogs().iter().any(|packets| *packets > 0)
+}
+
+/// The number of packets in each netem queue. Calls of `tc` would take most of the time under emulation.
+fn list_netem_backlogs() -> Vec<u32> {
+    // From `linux/rtnetlink.h` and `linux/gen_stats.h`.
+    const GET_QUEUE: u16 = 38;
+    const HEADER: usize = 20;
+    const KIND: [u16; 1] = [1];
+    const STATISTICS: [u16; 2] = [7, 3];
+    let socket = net::socket_with(
+        AddressFamily::NETLINK,
+        SocketType::RAW,
+        SocketFlags::CLOEXEC,
+        None,
+    )
+    .unwrap();
+    let request = message(GET_QUEUE, DUMP, &[&[0; HEADER]]);
+    net::send(&socket, &request, SendFlags::empty()).unwrap();
+    let mut replies = [0; 8192];
+    let (length, _) = net::recv(&socket, &mut replies, RecvFlags::DONTWAIT).unwrap();
+    messages(&replies[..length])
+        .filter_map(|(_, body)| body.get(HEADER..))
+        .filter(|queue| find_attribute(queue, &KIND) == Some(b"netem\0"))
+        .map(|queue| word(find_attribute(queue, &STATISTICS).unwrap(), 0).unwrap())
+        .collect()
 }
 
 fn receive_segment(socket: &OwnedFd, family: Family) -> Option<Vec<u8>> {

@@ -210,11 +210,50 @@ pub fn queues() -> Vec<Scenario> {
             .one_way_loss(100.0)
             .outgoing(UDP, Delayed(200))
             .incoming(UDP, Lost),
+        Scenario::new("a changed queue forgets its effects and destinations")
+            .edit_faults(|links, _| links.peers = Bystander.addresses().into())
+            .filter(Filter::Duplicate(100.0))
+            .filter(Filter::Reorder(100.0))
+            .filter(Filter::Corrupt(100.0))
+            .replaced_by()
+            .delay(200, 0)
+            .outgoing(UDP, Delayed(200)),
         Scenario::new("duplicates use up the receiver's limit")
             .filter(Filter::Duplicate(100.0))
             .on_peer()
             .limit(100)
             .outgoing(UDP, Delivers(328, 400)),
+    ]
+}
+
+/// Changes of the member's rules while packets of `sender` wait. Those of the member wait in netem, and those of
+/// the peer in a holder.
+pub fn changes_of_a_delay(sender: Host) -> Vec<Scenario> {
+    let delay = |scenario: Scenario, milliseconds| {
+        if sender == Member {
+            return scenario.delay(milliseconds, 0);
+        }
+        let effect = link_control::Effect::Disturb {
+            delay: Delay {
+                by: Duration::from_millis(milliseconds),
+                jitter: Duration::ZERO,
+            },
+            duplicate: 0.0,
+            reorder: 0.0,
+            corrupt: 0.0,
+        };
+        scenario.port_rule(effect, |rule| rule.ports.clear())
+    };
+    let delayed = |name| delay(Scenario::new(name), 3000);
+    vec![
+        delayed("heal").replaced_by(),
+        delay(Scenario::new("heal of a long delay"), 8000).replaced_by(),
+        delay(delayed("another fault begins").replaced_by(), 3000).cut(Bystander),
+        delay(
+            delayed("another fault ends").cut(Bystander).replaced_by(),
+            3000,
+        ),
+        delay(delayed("the delay changes").replaced_by(), 100),
     ]
 }
 
@@ -232,6 +271,8 @@ pub fn loopback() -> Vec<Scenario> {
 
 pub struct Scenario {
     pub(super) name: &'static str,
+    /// The member's faults that those of the scenario must replace.
+    pub(super) earlier: Faults,
     pub(super) faults: Vec<(Host, Faults)>,
     pub(super) probes: Vec<Probe>,
 }
@@ -245,12 +286,21 @@ impl Scenario {
                 Probe(Bystander, Member, packet, Passes),
             ]
         });
+        let mut earlier = Faults::default();
+        earlier.links.cut = [Peer.addresses(), Bystander.addresses()].concat();
         let scenario = Self {
             name,
+            earlier,
             faults: Vec::new(),
             probes: probes.concat(),
         };
         scenario.add_host(Member, Peer)
+    }
+
+    /// The following faults replace the preceding ones.
+    fn replaced_by(mut self) -> Self {
+        (_, self.earlier) = self.faults.remove(0);
+        self.add_host(Member, Peer)
     }
 
     /// The following faults are set on the peer, towards the member.

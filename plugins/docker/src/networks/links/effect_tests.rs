@@ -8,9 +8,12 @@ use std::sync::Mutex;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Result, State};
-use banquet_sdk_tools::links::holders::{Holder, Launcher, apply};
-use banquet_test_kit::network_faults::{Namespaces, Network, check, scenarios};
-use banquet_test_kit::{check_command, require};
+use banquet_sdk_tools::links::holders::{Holder, Launcher, apply, read_interfaces};
+use banquet_sdk_tools::monitor::Stack;
+use banquet_test_kit::network_faults::{
+    Faults, Host, Namespaces, Network, check, check_waiting_packets, scenarios,
+};
+use banquet_test_kit::{check_command, require, stock_kernel};
 use bollard::container::LogOutput;
 use futures::StreamExt;
 use tokio::process::{Child, Command};
@@ -74,15 +77,21 @@ impl Launcher for HolderProcesses {
     }
 }
 
-fn create_network() -> impl Network {
+/// A directory with the program `helper`.
+fn install_helper() -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
     let [source, program] =
         ["source", "helper"].map(|name| directory.path().join(name).display().to_string());
     std::fs::write(&source, banquet_helper::PROGRAM).unwrap();
     // A file that this process wrote can be busy, because forks of other tests inherit it.
     check_command("install", &[&source, &program]).unwrap();
+    directory
+}
+
+fn create_network() -> Namespaces<impl Fn(&Faults) + Sync> {
+    let directory = install_helper();
     let launcher = HolderProcesses {
-        program: program.into(),
+        program: directory.path().join("helper"),
         children: Mutex::default(),
     };
     let states = Mutex::new(HashMap::new());
@@ -134,4 +143,49 @@ fn netem_disturbs_packets() {
     require("nftables");
     require("netem");
     check(&mut create_network(), &scenarios::queues());
+}
+
+#[test]
+#[ignore = "needs nftables, netem, root"]
+fn netem_loses_no_waiting_packet() {
+    require("root");
+    require("nftables");
+    require("netem");
+    check_waiting_packets(&mut create_network(), Host::Member);
+}
+
+#[test]
+#[ignore = "needs nftables, root"]
+fn holders_lose_no_waiting_packet() {
+    require("root");
+    require("nftables");
+    check_waiting_packets(&mut create_network(), Host::Peer);
+}
+
+#[test]
+#[ignore = "needs nftables, netem, root"]
+fn holders_are_preferred_to_netem() {
+    require("root");
+    require("nftables");
+    require("netem");
+    let directory = install_helper();
+    let mut network = Namespaces::new(|_| {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        runtime.enable_all().build().unwrap().block_on(async {
+            let (mut child, helper) = start_helper(&directory.path().join("helper")).await;
+            let stack = HelperStack(helper.into());
+            // Without this file, a rootless engine would pass for another one.
+            stack.read_proc("net/../uid_map").await.unwrap();
+            let interfaces = read_interfaces(&stack).await.unwrap().unwrap();
+            assert!(interfaces.can_disturb_outgoing && interfaces.prefers_disturbing_incoming);
+            child.kill().await.unwrap();
+        });
+    });
+    network.set_faults(Host::Member, &Faults::default());
+}
+
+#[test]
+#[ignore = "needs stock-kernel"]
+fn stock_kernel_has_the_same_effects() {
+    stock_kernel::run_tests("links::effect_tests::");
 }
