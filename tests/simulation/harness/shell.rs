@@ -168,7 +168,7 @@ impl Shell {
             ["test", left, "=", right] => require(left == right)?,
             ["test", left, "!=", right] => require(left != right)?,
             ["test", "!", "-e", path] => require(self.read_file(path).is_none())?,
-            ["test", "-e", path] => require(self.read_file(path).is_some())?,
+            ["test", "-e" | "-f", path] => require(self.read_file(path).is_some())?,
             ["echo", ref text @ .., ">>", path] => self.append(path, &(text.join(" ") + "\n")),
             ["echo", ref text @ ..] => return Ok(text.join(" ")),
             ["touch", path] => self.append(path, ""),

@@ -15,8 +15,7 @@ use crate::run::members::runner::Runner;
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// Prints the size, the checksum and the modification time of the file `$LOG`, a line each.
-const DESCRIBE: &str =
-    r#"size=$(wc -c <"$LOG") && echo $size && head -c $size "$LOG" | cksum && stat -c %y "$LOG""#;
+const DESCRIBE: &str = r#"[ -f "$LOG" ] && size=$(wc -c <"$LOG") && echo $size && head -c $size "$LOG" | cksum && stat -c %y "$LOG""#;
 
 /// Call it before `member` or its service goes down.
 pub(crate) async fn mark_before_restart(job: &Job<'_>, member: &Member, scope: &Scope) {
@@ -32,7 +31,7 @@ pub(crate) async fn mark_for_snapshot(job: &Job<'_>, name: &str, scope: &Scope) 
     job.log_marks.save_snapshot(name, marks);
 }
 
-/// A file that does not exist or cannot be read gets no mark.
+/// A file that does not exist, is not regular or cannot be read gets no mark.
 async fn describe_logs(job: &Job<'_>, member: &Member, scope: &Scope) -> Marks {
     let (instance, mut marks) = (&member.instance, Marks::new());
     if instance.shell() != Shell::Posix || job.ledger.silenced(&instance.name).is_some() {

@@ -2,6 +2,7 @@
 
 mod condition;
 mod listeners;
+mod log_file;
 mod poll;
 mod ports;
 mod service;
@@ -46,7 +47,7 @@ impl Declare for Wait {
             file: Text;
             /// Until a line of a file matches.
             log: Object(keys! {
-                /// The file on the member.
+                /// A regular file on the member.
                 file: Text, default "the output of a Compose service since its last start";
                 /// A regular expression that a line of it matches.
                 matches: Text, required;

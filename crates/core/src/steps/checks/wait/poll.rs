@@ -9,6 +9,7 @@ use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use tokio::time::Instant;
 
 use super::listeners::is_loopback_only;
+use super::log_file;
 use crate::matrix::Condition;
 use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_url};
 use crate::step::probe::{Seen, last_line};
@@ -375,7 +376,8 @@ impl Waiter<'_> {
                     .then(|| Seen::no(format!("{file} does not exist")))
                     .into()
             }
-            Wanted::Log { file, matches } => match self.run(&shell.read(file)).await? {
+            Wanted::Log { file, matches } => match self.read_log(file).await? {
+                (log_file::NOT_REGULAR, ..) => return Err(log_file::refuse(file)),
                 (ExitStatus(0), out, _) if matches.is_match(&out) => {
                     self.look_at_new_lines(file, matches).await?
                 }
@@ -386,6 +388,15 @@ impl Waiter<'_> {
                 (_, _, err) => Look::Lacks(Seen::no(last_line("", &err))),
             },
         })
+    }
+
+    async fn read_log(&self, file: &str) -> Result<(ExitStatus, String, String), Failure> {
+        let shell = self.machine.instance().shell();
+        match self.run(&log_file::read_command(shell, file)).await {
+            // An image without a shell may still have `cat`.
+            Err(failure) if failure.cause == Cause::Config => self.run(&shell.read(file)).await,
+            result => result,
+        }
     }
 
     async fn look_at_new_lines(&self, file: &str, matches: &regex::Regex) -> Result<Look, Failure> {
