@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::main_process::{Launch, Phase, Process};
+use banquet_sdk::main_process::{Launch, Phase, Process, Role};
 
 use super::handles::{FaultTarget, Machine};
 use crate::event::Cause;
@@ -36,6 +36,26 @@ impl FaultTarget<'_> {
             .silenced_by()
             .is_none()
             .then_some(CrashService { target: self, main })
+    }
+
+    /// Sends SIGSTOP to process 1, which ignores it from inside. Returns false if the driver cannot, or if
+    /// the member's first process has another name, as when it shares the processes of another container.
+    pub async fn pause_first_process(&self, name: &str) -> Result<bool, Failure> {
+        let Machine {
+            job, member, scope, ..
+        } = self.machine;
+        let Some(main) = Restartable::find_container(job, member, scope).await else {
+            return Ok(false);
+        };
+        let service = CrashService { target: self, main };
+        let processes = service.processes().await?;
+        let is_first = |process: &&Process| {
+            matches!(process.role, Role::First | Role::Wrapper) && process.name.trim() == name
+        };
+        match processes.iter().find(is_first) {
+            Some(first) => service.signal(first, "STOP").await.map(|()| true),
+            None => Ok(false),
+        }
     }
 }
 

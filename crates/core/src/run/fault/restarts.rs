@@ -36,6 +36,16 @@ pub(in crate::run) struct Restartable<'a> {
 
 impl<'a> Restartable<'a> {
     pub async fn find(job: &'a Job<'a>, member: &'a Member, scope: &'a Scope) -> Option<Self> {
+        let found = Self::find_container(job, member, scope).await?;
+        found.driver.has_main_process(&found.cx).then_some(found)
+    }
+
+    /// Also finds a member whose settings name no main process.
+    pub async fn find_container(
+        job: &'a Job<'a>,
+        member: &'a Member,
+        scope: &'a Scope,
+    ) -> Option<Self> {
         let driver = job
             .registry()
             .builtin_driver(&member.instance.driver.name)?;
@@ -45,7 +55,7 @@ impl<'a> Restartable<'a> {
         } else {
             driver_context(job, member, scope).await.ok()?.1
         };
-        (member.lives() && driver.has_main_process(&cx)).then_some(Self {
+        member.lives().then_some(Self {
             job,
             member,
             scope,

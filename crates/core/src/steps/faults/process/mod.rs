@@ -93,7 +93,7 @@ impl Fault for Signal {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         match self.crash_service(target).await {
             Some(crash) => self.set_in_container(target, &crash).await,
-            None => self.call(target, "signal").await.map(drop),
+            None => self.set_from_inside(target).await,
         }
     }
 
@@ -174,6 +174,22 @@ impl Signal {
     /// A service that ends after such a signal has failed.
     fn asks_for_reload(&self) -> bool {
         matches!(self.signal.as_str(), "HUP" | "USR1" | "USR2")
+    }
+
+    async fn set_from_inside(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
+        let answer = self.call(target, "signal").await?;
+        let Some(name) = answer.trim().strip_prefix("first ") else {
+            return Ok(());
+        };
+        if !target.pause_first_process(name).await? {
+            let suite = &target.machine.instance().suite;
+            let message = format!(
+                "`process` matches `{name}`, the main process (PID 1) of {suite}, which its driver cannot pause"
+            );
+            return Err(Failure::new(Cause::Verify, message)
+                .hint("Leave out `process` to pause the whole member."));
+        }
+        self.call(target, "pause_others").await.map(drop)
     }
 
     async fn set_in_container(

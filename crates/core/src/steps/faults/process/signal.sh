@@ -9,11 +9,12 @@ lives() {
 }
 
 # Prints `name` and the processes whose whole name matches $1; without any, `line` and those whose command
-# line has a match. Never process 1, the kernel, this shell, what leads to it, or a helper of the kitchen.
+# line has a match. Never the kernel, this shell, what leads to it, or a helper of the kitchen. Process 1 counts
+# only with `with_first`. The command line of an init or a shell there only mentions the service.
 matching() {
     spared=' 1 ' parent=$$
     while spared="$spared$parent " && lives "$parent"; do :; done
-    export spared pattern="$1"
+    export spared with_first pattern="$1"
     set -- /proc/[0-9]*/cmdline /proc/[0-9]*/comm
     head -c 4096 "$@" 2>/dev/null | tr '\0' ' ' | awk '
         /^==> .* <==$/ { split($2, path, "/"); id = path[3]; next }
@@ -22,9 +23,10 @@ matching() {
         END {
             for (id in line) {
                 sub(/ +$/, "", line[id])
-                if (line[id] == "" || index(ENVIRON["spared"], " " id " ")) continue
-                if (line[id] ~ /__sandbox|kitchen-(fault|workload)|exec 3<&0|sh -s$|^sleep 2147483647$|do sleep 3600 & wait/) continue
+                if (line[id] == "" || (id == 1 ? ENVIRON["with_first"] == "" : index(ENVIRON["spared"], " " id " "))) continue
+                if (line[id] ~ /__sandbox|kitchen-(fault|reaper|workload)|exec 3<&0|sh -s$|^sleep 2147483647$|do sleep (3600|2147483647) & wait/) continue
                 if (name[id] ~ "^(" ENVIRON["pattern"] ")$") named = named " " id
+                if (id == 1 && line[id] ~ "^([^ ]*/)?((a|ba|da|k|z)?sh|([a-z]+-)?init|catatonit|tini(-static)?|systemd)( |$)") continue
                 if (line[id] ~ ENVIRON["pattern"]) others = others " " id
             }
             print named ? "name" named : "line" others
@@ -60,10 +62,29 @@ check_main_handlers() {
     [ -z "$ids" ] || check_handlers "$@" $ids
 }
 
+# Only the driver can stop process 1. Prints `first` and its name, after which `pause_others` goes on.
+# CONT reaches it from here, so the undoing needs no driver.
+request_pause_of_first() {
+    : >"/dev/$1.first" || exit
+    parent=$$
+    while [ "$parent" != 1 ] && lives "$parent"; do :; done
+    [ "$parent" != 1 ] || fail "\`$2\` matches the main process (PID 1), through which the kitchen runs its commands: narrow \`process\`, or leave it out"
+    kill -0 1 2>/dev/null || fail "root may not signal \`$2\`: give the member the capability KILL"
+    echo "first $(cat /proc/1/comm)"
+}
+
+# Process 1 may have forked until it stopped.
+pause_others() {
+    ids=1
+    await_effect "$@"
+    signal "$@"
+}
+
 signal() {
     case $(cat /proc/sys/kernel/random/boot_id)$(readlink /proc/self/ns/pid) in
     "$boot$pids" | "${boot}pid:[4026531836]") fail 'the member shares the processes of the workstation' ;;
     esac
+    [ "$3" != STOP ] || with_first=1
     found=$(matching "$2") || exit
     ids=${found#????}
     if [ -z "$ids" ]; then
@@ -74,12 +95,18 @@ signal() {
     echo "${found%% *}" >"/dev/$1" || exit
     case $3 in
     HUP | USR? | QUIT) check_handlers "$@" $ids ;;
-    STOP) echo $ids >"/dev/$1.paused" ;;
+    STOP)
+        case "$ids " in *' 1 '*) [ -e "/dev/$1.first" ] || { request_pause_of_first "$@"; return; } ;; esac
+        echo $ids >"/dev/$1.paused"
+        ;;
     esac
     case $(LC_ALL=C kill -s "$3" $ids 2>&1) in
     *'not permitted'*) fail "root may not signal \`$2\`: give the member the capability KILL" ;;
     esac
-    case $3 in HUP | USR? | QUIT) return 0 ;; esac
+    case $3 in HUP | USR? | QUIT) ;; *) await_effect "$@" ;; esac
+}
+
+await_effect() {
     for id in $ids; do
         while lives "$id" && [ "$3$state" != STOPT ]; do
             [ "$(date +%s)" -lt "${end:=$(($(date +%s) + 50))}" ] || fail "\`$2\` still runs 50 seconds after SIG$3"
@@ -99,6 +126,7 @@ undo_signal() {
     confirm_pause "$1"
     # Another pause of the same processes ends with this one.
     [ "$3" != STOP ] || rm -f /dev/kitchen-fault-*.paused
+    [ ! -e "/dev/$1.first" ] || { with_first=1 && kill -s CONT 1; }
     found=$(matching "$2")
     [ "$3" != STOP ] || kill -s CONT ${found#????} 2>/dev/null
     case $found in "$(cat "/dev/$1") "*) forget_signal "$1" ;; *) echo start ;; esac
@@ -106,7 +134,7 @@ undo_signal() {
 
 # The file stays until the service was started, so that the next command starts it if the kitchen is killed before.
 forget_signal() {
-    rm -f "/dev/$1"
+    rm -f "/dev/$1" "/dev/$1.first"
 }
 
 # A supervisor that replaces a paused process has reacted to the fault, so only the same processes count.
