@@ -8,6 +8,7 @@ mod configuration;
 mod corpus;
 mod crashes;
 mod explore;
+mod first_process;
 mod fixture;
 mod generated;
 mod host_ports;

@@ -12,11 +12,10 @@ services:
   db:
     <<: *base
     command: nc -ll -p 7000 -e cat
-    init: true
     networks:
       front: {{aliases: [near]}}
       back: {{aliases: [far], ipv4_address: 10.214.{subnet}.9, ipv6_address: 'fd00:214:{subnet}::9'}}
-  web: {{<<: *idle, init: true, deploy: {{replicas: 2}}, networks: [front]}}
+  web: {{<<: *idle, deploy: {{replicas: 2}}, networks: [front]}}
   app: {{<<: *base, command: httpd -f, networks: [front, back]}}
 networks:
   front: {{internal: true}}

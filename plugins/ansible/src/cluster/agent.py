@@ -11,10 +11,12 @@ import select
 import signal
 import subprocess
 import sys
+import time
 
 CHUNK_BYTES = 48 << 10
 # At most this many chunks of standard error are read after the command has ended.
 LAST_CHUNKS = 32
+PR_SET_CHILD_SUBREAPER = 36
 
 
 def send(line: bytes) -> None:
@@ -53,6 +55,23 @@ def kill_session(session: int) -> None:
             subprocess.run(command, stderr=subprocess.DEVNULL, timeout=30, check=False)
 
 
+def adopt_orphans() -> None:
+    """Process 1 of a container may be a server that takes a killed orphan for a crash of its own."""
+    with contextlib.suppress(ImportError, OSError, AttributeError):
+        import ctypes
+
+        ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
+def collect_children() -> None:
+    """Gives up after a second, because a daemon may be among them."""
+    deadline = time.monotonic() + 1
+    with contextlib.suppress(ChildProcessError):
+        while time.monotonic() < deadline:
+            if os.waitpid(-1, os.WNOHANG)[0] == 0:
+                time.sleep(0.005)
+
+
 def forward(pipe: int, letter: bytes) -> bool:
     """Returns false at the end of the pipe."""
     chunk = os.read(pipe, CHUNK_BYTES)
@@ -85,6 +104,7 @@ class Agent:
         os.chdir("/")
         # The session of the running command, or 0.
         self.session = 0
+        self.stopping = _thread.allocate_lock()
 
     def serve(self) -> None:
         login = self.read_login()
@@ -130,8 +150,13 @@ class Agent:
             self.stop()
 
     def stop(self) -> None:
-        if self.session:
-            kill_session(self.session)
+        # The other thread may call this too, and must not exit meanwhile.
+        self.stopping.acquire()
+        session = self.session
+        if session:
+            adopt_orphans()
+            kill_session(session)
+            collect_children()
         os._exit(0)
 
 

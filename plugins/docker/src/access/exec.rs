@@ -1,15 +1,11 @@
 //! Commands in a container, through the engine's exec calls.
-//!
-//! Engines have no call that ends a command. Its standard input is the lifeline instead: it stays
-//! open as long as somebody waits for the command, and a watcher beside the command ends all of
-//! its session when it closes, also when this program is killed.
 
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin, Stream};
-use banquet_sdk_tools::container::WATCH;
+use banquet_sdk_tools::container::marker::UntilMarker;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::shell::unlisted;
 use bollard::container::LogOutput;
@@ -18,26 +14,9 @@ use futures::{StreamExt, TryStreamExt, future};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio_util::io::StreamReader;
 
+use crate::access::wrapper;
 use crate::engine::client::{ASK_AGAIN, Engine};
 use crate::engine::errors::{Cause, cause};
-
-/// Runs the wrapper from a variable, so that `pgrep -f` finds none of its words. Faults recognise the
-/// kitchen's shells by `exec 3<&0`.
-const START: &str = r#"exec 3<&0 </dev/null; eval "unset BANQUET_WRAPPER; $BANQUET_WRAPPER""#;
-
-/// Runs `$2` in the shell `$3`, with the first `$1` bytes of the standard input, behind [`WATCH`].
-const WRAPPER: &str = r#"
-if [ "$1" = 0 ]; then
-    watch kill -0 $$ &
-    "$3" -c "$2" 3<&-
-    code=$?
-    exec 2>/dev/null
-    kill -9 $!
-    wait $!
-    exit $code
-fi
-{ head -c "$1" <&3; watch kill -0 $$ & } | "$3" -c "$2" 3<&-
-"#;
 
 /// Time without output after which the engine is asked whether the command has ended: one that
 /// leaves processes behind keeps its output open. It grows while the command is silent.
@@ -178,14 +157,21 @@ impl Process<'_> {
         Ok(code.map(ExitStatus))
     }
 
-    /// Hands the output on, line by line, until the command has ended.
-    async fn forward(&self, output: &mut Frames, to: &dyn Output) -> Result<()> {
+    /// Hands the output on, line by line, until the command has ended. Returns the exit code of the
+    /// markers with `token`, if the output ends with them.
+    async fn forward(
+        &self,
+        output: &mut Frames,
+        token: &str,
+        to: &dyn Output,
+    ) -> Result<Option<ExitStatus>> {
+        let mut markers = [UntilMarker::new(token), UntilMarker::new(token)];
         let mut lines = [
             process::LineSplitter::default(),
             process::LineSplitter::default(),
         ];
         let (mut quiet, mut over) = (QUIET, false);
-        loop {
+        while markers.iter().any(|marker| marker.code.is_none()) {
             let frame = match tokio::time::timeout(quiet, output.next()).await {
                 Ok(Some(frame)) => frame,
                 Ok(None) => break,
@@ -211,16 +197,24 @@ impl Process<'_> {
                 LogOutput::StdErr { message } => (Stream::Err, message),
                 other => (Stream::Out, other.into_bytes()),
             };
-            for text in lines[usize::from(stream == Stream::Err)].push(&bytes) {
+            let index = usize::from(stream == Stream::Err);
+            for text in lines[index].push(&markers[index].push(&bytes)) {
                 to.line(Line { stream, text }).await;
             }
         }
-        for (splitter, stream) in lines.iter_mut().zip([Stream::Out, Stream::Err]) {
-            if let Some(text) = splitter.finish() {
+        let status = markers[0].code.map(ExitStatus);
+        for ((splitter, marker), stream) in lines
+            .iter_mut()
+            .zip(markers)
+            .zip([Stream::Out, Stream::Err])
+        {
+            let mut rest = splitter.push(&marker.finish());
+            rest.extend(splitter.finish());
+            for text in rest {
                 to.line(Line { stream, text }).await;
             }
         }
-        Ok(())
+        Ok(status)
     }
 }
 
@@ -249,18 +243,15 @@ pub async fn run(
     exec: &Exec,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
-    let exec = &unlisted::exec(exec).var("BANQUET_WRAPPER", [WATCH, WRAPPER].concat());
-    let words = [
-        "sh",
-        "-c",
-        START,
-        "sh",
-        &input_bytes(exec).len().to_string(),
-        &exec.command,
-        place.login_shell.as_deref().unwrap_or("sh"),
-    ];
-    let command = words.map(String::from).to_vec();
-    run_program(engine, container, place, exec, command, to).await
+    let token = new_token();
+    let exec = &unlisted::exec(exec).var(wrapper::VARIABLE, wrapper::script(&token));
+    let shell = place.login_shell.as_deref().unwrap_or("sh");
+    let command = wrapper::command(shell, &exec.command, input_bytes(exec).len());
+    run_until_marker(engine, container, place, exec, command, &token, to).await
+}
+
+fn new_token() -> String {
+    rand::random::<u128>().to_string()
 }
 
 /// Starts a command in the container's shell, and returns its standard input and output.
@@ -294,6 +285,18 @@ pub async fn run_program(
     command: Vec<String>,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
+    run_until_marker(engine, container, place, exec, command, &new_token(), to).await
+}
+
+async fn run_until_marker(
+    engine: &Engine,
+    container: &str,
+    place: Place,
+    exec: &Exec,
+    command: Vec<String>,
+    token: &str,
+    to: &dyn Output,
+) -> Result<ExitStatus> {
     let (bytes, place) = (input_bytes(exec), place.for_command(exec));
     let Running {
         process,
@@ -307,9 +310,12 @@ pub async fn run_program(
         }
         std::future::pending::<Infallible>().await
     };
-    tokio::select! {
-        result = process.forward(&mut output, to) => result?,
+    let marked = tokio::select! {
+        result = process.forward(&mut output, token, to) => result?,
         never = feed => match never {},
+    };
+    match marked {
+        Some(status) => Ok(status),
+        None => process.status().await,
     }
-    process.status().await
 }

@@ -6,3 +6,4 @@ pub(crate) mod files;
 pub(crate) mod no_shell;
 pub(crate) mod peer_files;
 pub(crate) mod transport;
+mod wrapper;

@@ -42,14 +42,20 @@ async fn run_check(
     let nanos = config.healthcheck.as_ref()?.timeout.filter(|it| *it > 0);
     let limit = nanos.map_or(CHECK_TIMEOUT, |it| Duration::from_nanos(it.unsigned_abs()));
     let (output, plain) = (Collect::default(), Exec::new(""));
-    let running = exec::run_program(
-        engine,
-        &subject.container,
-        Place::default(),
-        &plain,
-        command,
-        &output,
-    );
+    let running = async {
+        let container = &subject.container;
+        let place = Place::default();
+        // Only the wrapper can end a check that hangs, and it needs a shell.
+        if matches!(command.first().map(String::as_str), Some("sh" | "/bin/sh")) {
+            let words: Vec<_> = command
+                .iter()
+                .map(|word| banquet_sdk_tools::shell::single_quote(word))
+                .collect();
+            let check = Exec::new(format!("exec {}", words.join(" ")));
+            return exec::run(engine, container, place, &check, &output).await;
+        }
+        exec::run_program(engine, container, place, &plain, command, &output).await
+    };
     let reason = match tokio::time::timeout(limit, running).await {
         Ok(Ok(status)) if status.success() => return Some(Health::Ready),
         Ok(Ok(status)) => {

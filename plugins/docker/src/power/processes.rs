@@ -5,6 +5,7 @@ use banquet_helper::frame::Kind;
 use banquet_sdk::main_process::Role;
 use banquet_sdk::values::parse_signal;
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::container::REAPER;
 use tokio::sync::OnceCell;
 
 use crate::helper::{self, Session, Task};
@@ -134,7 +135,9 @@ impl Tree {
                 .unwrap_or(entry);
             top.session != first.session && (only_adopts || top.parent != first.id)
         };
-        self.entries.iter().filter(is_background).collect()
+        // A reaper ends by itself after its children.
+        let services = self.entries.iter().filter(|entry| entry.name != REAPER);
+        services.filter(is_background).collect()
     }
 }
 

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream};
+use banquet_sdk_tools::container::marker::UntilMarker;
 use banquet_sdk_tools::shell::single_quote;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -18,7 +19,6 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use super::handle::Pod;
-use super::marker::UntilMarker;
 use crate::api::{Refusal, items, request, text, with_query};
 
 /// The file that exists while a pod is switched off.

@@ -3,7 +3,6 @@
 mod connection;
 mod exec;
 mod handle;
-mod marker;
 mod phase;
 
 pub use connection::ToPod;

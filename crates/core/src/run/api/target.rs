@@ -4,7 +4,8 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Exec, Power, Status};
+use banquet_sdk::{Error, Exec, Power, Status};
+use tokio::io::AsyncReadExt;
 
 use super::handles::{FaultTarget, Machine};
 use crate::outcome::Failure;
@@ -27,6 +28,31 @@ impl FaultTarget<'_> {
         };
         let runner = command::open_runner(&self.machine).await?;
         command::ask(&self.machine, &runner, exec, SCRIPT_LIMIT).await
+    }
+
+    /// Starts shell code as root, with the fault's tag as its name, and leaves it running. Returns true
+    /// at its first output, and false if it ends without any.
+    pub async fn start_detached(&self, code: &str) -> Result<bool, Failure> {
+        let exec = Exec {
+            user: Some("root".into()),
+            ..Exec::new(shell_words::join(["exec", "sh", "-c", code, self.tag]))
+        };
+        let runner = command::open_runner(&self.machine).await?;
+        let starting = async {
+            let Some(mut stream) = runner.exec_piped(&exec).await? else {
+                return Err(Error::unsupported(
+                    "the transport cannot leave a command running",
+                ));
+            };
+            Ok(stream.read(&mut [0]).await? > 0)
+        };
+        let answer = tokio::time::timeout(SCRIPT_LIMIT, starting).await;
+        Ok(answer.unwrap_or_else(|_| {
+            Err(Error::timeout(
+                "starting the fault's processes",
+                SCRIPT_LIMIT,
+            ))
+        })?)
     }
 
     /// Runs a user's command line on the workstation if `site` says so, otherwise on the member.

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, Shell, wording};
+use banquet_sdk::{
+    Connection, Environment, Error, Exec, ExitStatus, Output, PortStream, Shell, wording,
+};
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::{stop_locally_on_error_in_gate, stop_on_error_in_gate};
@@ -90,6 +92,14 @@ impl Runner {
                     .envs(&exec.environment);
                 process::run(command, &exec.stdin, output).await
             }
+        }
+    }
+
+    /// `None` on the workstation, and if the transport has no such commands.
+    pub async fn exec_piped(&self, exec: &Exec) -> Result<Option<Box<dyn PortStream>>, Error> {
+        match &self.place {
+            Place::Member(connection) => connection.exec_piped(exec).await,
+            Place::Workstation { .. } => Ok(None),
         }
     }
 

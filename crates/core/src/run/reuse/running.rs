@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Shell};
+use banquet_sdk_tools::container::REAPER;
 use banquet_sdk_tools::process::Collect;
 
 use crate::matrix::TimeLimit;
@@ -83,7 +84,7 @@ fn programs<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeMap<String, usize>
         let mut fields = rest.split(' ');
         let (state, parent) = (fields.next()?, fields.next()?);
         let flags: u32 = fields.nth(4).and_then(|it| it.parse().ok()).unwrap_or(0);
-        (state != "Z" && flags & PF_KTHREAD == 0).then_some((id, (name, parent)))
+        (state != "Z" && name != REAPER && flags & PF_KTHREAD == 0).then_some((id, (name, parent)))
     };
     let all: HashMap<_, _> = lines.filter_map(process).collect();
     let mut programs = BTreeMap::new();

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, wording};
+use banquet_sdk_tools::container::PROCESS_TREE;
 use banquet_sdk_tools::shell::unlisted;
 use banquet_sdk_tools::{Owner, cleanup, tasks};
 use tokio::sync::mpsc;
@@ -17,6 +18,14 @@ use crate::step::*;
 
 /// Lists all that descends from a process.
 const BELOW: &str = "below() { for id in $(cat /proc/$1/task/*/children || pgrep -P $1); do echo $id; below $id; done; }";
+
+/// Shell code that sends SIGTERM to all below the shell of `client.sh`.
+fn terminate_below(shell: u32) -> String {
+    format!(
+        r#"{BELOW}; [ -n "$BANQUET_NO_REAPER" ] || {{ kill $(below {shell}); exit; }}
+{PROCESS_TREE}kill -USR1 {shell}; for process in $(below {shell}); do terminate $process; done"#
+    )
+}
 
 /// Passes on each line with the time of its arrival, in microseconds since 1970.
 struct Stamps {
@@ -109,7 +118,7 @@ pub(super) async fn run(
             if let Some((holder, top)) = stamps.processes.get() {
                 is_signalled.store(is_second, Ordering::Relaxed);
                 let kill = if is_second {
-                    format!("{BELOW}; kill $(below {top})")
+                    terminate_below(*top)
                 } else {
                     format!("kill {holder}")
                 };

@@ -6,7 +6,12 @@ exec <"$pipe"
 rm "$pipe"
 echo "kitchen-workload $holder $$"
 export PYTHONUNBUFFERED=1
+# Without a reaper, shells get INT in place of TERM, and this one hears of it.
+is_terminated=
+[ -z "$BANQUET_NO_REAPER" ] || trap 'is_terminated=1' USR1
 eval "$1"
 code=$?
-kill "$holder" 2>/dev/null
+[ "$is_terminated:$code" != 1:130 ] || code=143
+kill -9 "$holder" 2>/dev/null
+wait "$holder" 2>/dev/null
 exit "$code"

@@ -30,7 +30,8 @@ clock() {
     shares_kernel || [ "$3" != 0 ] || measure_clock >"/etc/$1.before"
     eval "$forth" || exit
     confirm_clock "$@"
-    [ "$3" = 0 ] || [ "$(detach "$1" "while sleep $3 && $back && sleep $3; do $forth; done")" = up ]
+    [ "$3" = 0 ] || detach "$1" "echo x >&3; exec 3>&-; while sleep $3 && $back && sleep $3; do $forth; done" \
+        'cannot start the process that moves the clock'
 }
 
 confirm_clock() {

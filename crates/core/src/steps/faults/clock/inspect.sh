@@ -64,7 +64,7 @@ newline='
 '
 for id in $ids; do
     { cd "/proc/$id" && read -r name <./comm && line=$(tr '\0' ' ' <cmdline); } || continue
-    case $line in '' | *__sandbox*) continue ;; esac
+    case $line in '' | *__sandbox* | kitchen-reaper*) continue ;; esac
     program=$(readlink exe)
     find_source
     find_role

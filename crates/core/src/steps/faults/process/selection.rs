@@ -1,12 +1,13 @@
 //! Finds out whether a pattern means the main process of a container. It selects as `signal.sh` does.
 
 use banquet_sdk::main_process::{Process, Role};
+use banquet_sdk_tools::container::REAPER;
 use fancy_regex::Regex;
 
 /// The stored pattern for `process: true` if the suite has no `process`.
 pub(super) const MAIN: &str = "true";
 /// Parts of the command lines of the kitchen's own processes.
-const OWN: [&str; 3] = ["kitchen-fault", "kitchen-workload", "exec 3<&0"];
+const OWN: [&str; 4] = [REAPER, "kitchen-fault", "kitchen-workload", "exec 3<&0"];
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Selection<'a> {

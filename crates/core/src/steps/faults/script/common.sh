@@ -13,16 +13,37 @@ shares_kernel() {
         [ "$(cat /proc/sys/kernel/random/boot_id)" = "$boot" ]
 }
 
-# Runs $2 in a process group that `end_detached` finds by the name $1.
+# Runs $2 in a process group that `end_detached` finds by the name $1. The code prints `x` to descriptor 3
+# when it is in force, and closes that. Otherwise this fails with the message $3.
 detach() {
-    setsid sh -c "echo up; exec >/dev/null; $2; :" "$1" </dev/null 2>/dev/null &
+    code="exec 3>&1 >/dev/null 2>&1 </dev/null; trap 'trap \"\" TERM; kill 0; wait; exit 0' EXIT TERM; $2; :"
+    if [ -n "$BANQUET_NO_REAPER" ]; then
+        # Process 1 would inherit the group, so the kitchen starts it as a command of its own.
+        printf 'kitchen-detach\t%s\t%s\n' "$code" "$3"
+    else
+        command -v setsid >/dev/null || fail 'this needs setsid'
+        [ "$(setsid sh -c "$code" "$1" </dev/null &)" = x ] || fail "$3"
+    fi
 }
 
 find_detached() { echo "$1" | grep -lsaf - /proc/[0-9]*/cmdline; }
 
-end_detached() {
-    for file in $(find_detached "$1"); do
+# Sends the signal $2 to the groups with the name $1. Fails if there are none.
+signal_detached() {
+    files=$(find_detached "$1")
+    for file in $files; do
         file=${file%/*}
-        kill -KILL "-${file##*/}" 2>/dev/null || :
+        kill "-$2" "-${file##*/}" 2>/dev/null
     done
+    [ -n "$files" ]
+}
+
+# After TERM, the leader of a group collects the others.
+end_detached() {
+    rounds=0
+    while [ $((rounds += 1)) -le 200 ]; do
+        signal_detached "$1" TERM || return 0
+        sleep 0.01 2>/dev/null
+    done
+    signal_detached "$1" KILL || :
 }

@@ -3,7 +3,7 @@
 use crate::step::*;
 
 /// Calls `function` of `source` with the fault's tag and `arguments`. Returns its standard output,
-/// without the lines of `miss`, which become warnings.
+/// without the lines of `miss`, which become warnings, and those of `detach`.
 pub(super) async fn call_function(
     target: &FaultTarget<'_>,
     source: &str,
@@ -22,6 +22,17 @@ pub(super) async fn call_function(
     );
     let (output, mut rest) = (target.run_script(&script, &[]).await?, String::new());
     for line in output.split_inclusive('\n') {
+        let request = line.strip_prefix("kitchen-detach\t");
+        if let Some((code, message)) = request.and_then(|fields| fields.rsplit_once('\t')) {
+            if !target.start_detached(code).await? {
+                let name = &target.machine.instance().name;
+                return Err(Failure::new(
+                    Cause::Verify,
+                    format!("{name}: {}", message.trim_end()),
+                ));
+            }
+            continue;
+        }
         match line
             .strip_prefix("kitchen-miss\t")
             .and_then(|it| it.rsplit_once('\t'))

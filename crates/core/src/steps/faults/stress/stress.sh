@@ -2,18 +2,12 @@
 
 # $2 is the number of busy processes, and $3 that of bytes. dd keeps its buffer for as long as nobody reads it.
 stress() {
-    command -v setsid >/dev/null || fail 'this needs setsid'
-    spin="trap 'kill -KILL 0' EXIT; n=0; while [ \$((n += 1)) -le $2 ]; do (exec 3>&-; while :; do :; done) & done"
-    [ "$2" = 0 ] || case $(detach "$1" "$spin; echo x >&3; exec 3>&-; wait" 3>&1) in
-    *x) ;;
-    *) fail "cannot start $2 busy processes: lower \`cpu\`, or raise the member's limit of processes" ;;
-    esac
-    [ "$3" != 0 ] || return 0
-    hold="dd if=/dev/zero bs=$3 count=1 iflag=fullblock 3>&- | { head -c 1 | tr '\0' x >&3; exec sleep 2147483647 3>&-; } & exec 3>&-; wait"
-    case $(detach "$1" "$hold" 3>&1) in
-    *x) ;;
-    *) fail "cannot take $3 bytes of memory: lower \`memory\`, or give the member more" ;;
-    esac
+    spin="n=0; while [ \$((n += 1)) -le $2 ]; do (exec 3>&-; while :; do :; done) & done; echo x >&3; exec 3>&-; wait"
+    [ "$2" = 0 ] || detach "$1" "$spin" "cannot start $2 busy processes: lower \`cpu\`, or raise the member's limit of processes"
+    # The reader ends if dd has failed, and answers when it has no children any more.
+    reader="[ \$(head -c 1 | tr '\0' x) ] && echo x >&3 && exec sleep 2147483647 3>&-"
+    hold="dd if=/dev/zero bs=$3 count=1 iflag=fullblock 3>&- | { $reader; } & exec 3>&-; wait"
+    [ "$3" = 0 ] || detach "$1" "$hold" "cannot take $3 bytes of memory: lower \`memory\`, or give the member more"
 }
 
 # Adds the process in the directory $1 to `busy` or `held`, if it is in one of `groups`.

@@ -1,6 +1,5 @@
-//! The end of a command's output. Kubernetes reports an exit code only when all processes have closed
-//! the output, which a service in the background never does. So the shell prints a marker with the
-//! exit code on both streams.
+//! The end of a command's output. A service in the background can keep an engine from reporting the exit
+//! code. So the command's wrapper prints a marker with that code on both streams.
 
 /// The first byte of a marker. It is rare in text, so text is hardly ever held back.
 const FIRST: u8 = 1;
@@ -43,11 +42,26 @@ impl UntilMarker {
         }
         all
     }
+
+    /// Returns the output that was held back, if the stream has ended without a marker.
+    pub fn finish(self) -> Vec<u8> {
+        match self.code {
+            Some(_) => Vec::new(),
+            None => self.held,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn output_may_end_like_the_start_of_a_marker() {
+        let mut filter = UntilMarker::new("token");
+        assert_eq!(filter.push(b"a\x01t"), b"a");
+        assert_eq!(filter.finish(), b"\x01t");
+    }
 
     #[test]
     fn the_marker_is_found_wherever_the_stream_is_cut() {
