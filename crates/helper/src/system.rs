@@ -24,6 +24,7 @@ const ATTRIBUTE_SIZE: usize = 64 << 10;
 unsafe extern "C" {
     safe fn socket(domain: c_int, kind: c_int, protocol: c_int) -> c_int;
     fn setsockopt(fd: c_int, level: c_int, name: c_int, value: *const c_void, size: u32) -> c_int;
+    fn poll(entries: *mut PollEntry, count: c_ulong, timeout: c_int) -> c_int;
     fn syscall(number: c_long, ...) -> c_long;
     safe fn setfsuid(user: u32) -> u32;
     safe fn kill(process: i32, signal: i32) -> i32;
@@ -63,6 +64,38 @@ pub fn set_option(
         return Err(io::Error::last_os_error());
     }
     Ok(())
+}
+
+/// `struct pollfd`.
+#[repr(C)]
+struct PollEntry {
+    fd: c_int,
+    wanted: i16,
+    happened: i16,
+}
+
+/// Waits until some of `sockets` have a message or an error, and returns their positions.
+pub fn wait_for_input(sockets: &[impl AsRawFd]) -> io::Result<Vec<usize>> {
+    const POLLIN: i16 = 1;
+    const NO_TIMEOUT: c_int = -1;
+    let mut entries: Vec<_> = sockets
+        .iter()
+        .map(|socket| PollEntry {
+            fd: socket.as_raw_fd(),
+            wanted: POLLIN,
+            happened: 0,
+        })
+        .collect();
+    // SAFETY: the pointer and the count describe `entries`, which outlives the call.
+    while unsafe { poll(entries.as_mut_ptr(), entries.len() as c_ulong, NO_TIMEOUT) } < 0 {
+        let error = io::Error::last_os_error();
+        if error.kind() != io::ErrorKind::Interrupted {
+            return Err(error);
+        }
+    }
+    Ok((0..entries.len())
+        .filter(|index| entries[*index].happened != 0)
+        .collect())
 }
 
 /// `directory` is that of the process in /proc. A process that has ended is not an error.

@@ -108,7 +108,8 @@ impl Holder {
         while let Ok(Ok(Event::Arrived(packet))) = events.recv_timeout(LINGER) {
             self.queue.decide(&packet, Verdict::Accept)?;
         }
-        Ok(())
+        // The reading thread may be late.
+        self.queue.accept_remaining()
     }
 }
 

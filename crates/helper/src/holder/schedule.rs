@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
 use super::injector::{header_length, is_multicast, is_multicast_copy};
-use super::queue::{Packet, Verdict};
+use super::queue::{MAX_PACKETS, Packet, Verdict};
 use super::settings::Settings;
 
 /// The limit for the lengths of all held packets.
@@ -19,8 +19,8 @@ pub struct Delivery {
 
 pub struct Schedule {
     settings: Settings,
-    /// By the time at which they are due, and their id.
-    held: BTreeMap<(Instant, u32), Delivery>,
+    /// By the time at which they are due, their lane and their id.
+    held: BTreeMap<(Instant, usize, u32), Delivery>,
     held_bytes: usize,
     random: RandomState,
     draws: u64,
@@ -38,7 +38,7 @@ impl Schedule {
     }
 
     pub fn has_room(&self, packet: &Packet) -> bool {
-        self.held_bytes + packet.length <= MAX_BYTES
+        self.held_bytes + packet.length <= MAX_BYTES && self.held.len() < MAX_PACKETS as usize
     }
 
     pub fn add(&mut self, mut packet: Packet) {
@@ -61,7 +61,7 @@ impl Schedule {
         }
         self.held_bytes += packet.length;
         self.held.insert(
-            (due, packet.id),
+            (due, packet.lane, packet.id),
             Delivery {
                 packet,
                 verdict,
@@ -72,13 +72,13 @@ impl Schedule {
 
     pub fn time_to_next(&self) -> Duration {
         let next = self.held.keys().next();
-        next.map_or(Duration::MAX, |(due, _)| {
+        next.map_or(Duration::MAX, |(due, ..)| {
             due.saturating_duration_since(Instant::now())
         })
     }
 
     pub fn pop_due(&mut self, now: Instant) -> Option<Delivery> {
-        let (due, _) = self.held.keys().next()?;
+        let (due, ..) = self.held.keys().next()?;
         if *due <= now { self.pop() } else { None }
     }
 
@@ -127,7 +127,9 @@ mod tests {
 
     fn create_packet(id: u32, arrived: Instant) -> Packet {
         Packet {
+            lane: 0,
             id,
+            mark: 0,
             arrived,
             interface: 2,
             length: 64 << 10,

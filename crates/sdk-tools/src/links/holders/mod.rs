@@ -25,7 +25,7 @@ pub use table::is_bound;
 pub use trial::kernel_cannot_delay;
 
 /// How long a holder may take to release its packets before it is killed.
-const RELEASE_LIMIT: Duration = Duration::from_secs(5);
+const RELEASE_LIMIT: Duration = Duration::from_secs(30);
 const RELEASE_INTERVAL: Duration = Duration::from_millis(5);
 /// Far from the low numbers that programs choose for their own queues.
 const FIRST_QUEUE: u16 = 0xba90;
@@ -48,19 +48,9 @@ pub async fn read_interfaces(stack: &dyn Stack) -> io::Result<Option<Interfaces>
     let Some(mut interfaces) = kernel::read_interfaces(stack).await? else {
         return Ok(None);
     };
-    interfaces.prefers_disturbing_incoming = !interfaces.can_disturb_outgoing
-        || (can_buffer_bursts(stack).await && table::is_supported(stack).await?);
+    interfaces.prefers_disturbing_incoming =
+        !interfaces.can_disturb_outgoing || table::is_supported(stack).await?;
     Ok(Some(interfaces))
-}
-
-/// In a user namespace, a holder's socket cannot exceed `net.core.rmem_max`, which is usually a few hundred
-/// packets. The kernel drops the rest of a burst if the holder is late.
-async fn can_buffer_bursts(stack: &dyn Stack) -> bool {
-    // `net` is in the directory of a process, whether the stack reads below /proc or /proc/PID.
-    let map = stack.read_proc("net/../uid_map").await;
-    // A kernel without user namespaces has no such file.
-    map.ok()
-        .is_none_or(|map| map.split_whitespace().eq(["0", "0", "4294967295"]))
 }
 
 /// Like [`kernel::apply`], and also replaces the rules that disturb incoming packets.

@@ -9,8 +9,8 @@ use crate::links::kernel::match_packets;
 use crate::links::rules::{Action, Direction, Rule};
 use crate::monitor::Stack;
 use crate::netlink::nftables::{
-    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, IPV4, JUMP, NEW_TABLE, Table,
-    expression, meta, number, verdict,
+    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, IPV4, JUMP, NEW_TABLE, REGISTER,
+    Table, expression, meta, number, value, verdict,
 };
 use crate::netlink::{CREATE, NETFILTER, attribute, check_replies, error_codes, message, text};
 
@@ -24,9 +24,19 @@ const TABLE: Table = Table {
 };
 const BASE_CHAIN: &str = "prerouting";
 const PREROUTING: u32 = 0;
-/// After the other faults (-300), and before connection tracking (-200).
+/// After the other faults (-300), and before connection tracking (-200). Each further lane adds one.
 const PRIORITY: i32 = -290;
 
+// A holder has further queues for the packets that its first socket has no room for. `holder/queue.rs` of
+// banquet-helper explains these lanes, and has the same three numbers.
+const LANES: u16 = 32;
+const LANE_DISTANCE: u16 = 0x100;
+const MARK_PREFIX: u32 = 0xba90_0000;
+
+/// A kernel may have only one of them.
+const QUEUE_STATEMENTS: [fn(u16) -> Expressions; 2] = [queue_with_xtables, queue_natively];
+
+const META_MARK: u32 = 3;
 const DELETE_CHAIN: u8 = 5;
 const META_INPUT_INTERFACE: u32 = 4;
 const LOOPBACK: u32 = 1;
@@ -67,8 +77,9 @@ pub async fn is_supported(stack: &dyn Stack) -> io::Result<bool> {
 /// Creates a chain that leads to `queue`. No packet enters it yet.
 pub async fn create_chain(stack: &dyn Stack, name: &str, queue: u16) -> Result<()> {
     if probe_queue(stack, queue).await? == Some(ENODEV) {
-        for rule in [queue_with_xtables(queue), queue_natively(queue)] {
-            let replies = commit(stack, TABLE.chain(name, &[], &[rule])).await?;
+        for enqueue in QUEUE_STATEMENTS {
+            let rules = [set_mark(queue), enqueue(queue)];
+            let replies = commit(stack, TABLE.chain(name, &[], &rules)).await?;
             if check_replies(&replies).is_ok() {
                 return Ok(());
             }
@@ -91,21 +102,69 @@ pub async fn route_packets(
     let is_local = meta(META_INPUT_INTERFACE, &LOOPBACK.to_le_bytes());
     let mut encoded = vec![[is_local, verdict(ACCEPT, None)].concat()];
     encoded.extend(rules.iter().flat_map(|rule| encode_rule(rule, wanted)));
-    // Only a chain that exists can be emptied or deleted.
-    let empty = |name: &str, hook: &[u8]| {
-        [
-            TABLE.chain(name, hook, &[]),
-            TABLE.request(DELETE_RULES, 0, &[text(2, name)]),
-        ]
-        .concat()
-    };
-    let mut messages = empty(BASE_CHAIN, &nftables::hook("filter", PREROUTING, PRIORITY));
-    messages.extend(TABLE.chain(BASE_CHAIN, &[], &encoded));
+    let mut messages = replace_hook(BASE_CHAIN, PRIORITY, &encoded);
     for name in obsolete.iter().map(Holder::chain) {
-        messages.extend(empty(&name, &[]));
+        messages.extend(empty_chain(&name, &[]));
         messages.extend(TABLE.request(DELETE_CHAIN, 0, &[text(3, &name)]));
     }
-    change(stack, messages).await
+    let mut result = Ok(());
+    for enqueue in QUEUE_STATEMENTS {
+        result = change(
+            stack,
+            [route_overflow(wanted, enqueue), messages.clone()].concat(),
+        )
+        .await;
+        if result.is_ok() {
+            break;
+        }
+    }
+    result
+}
+
+/// One hook for each further lane. A packet still has its mark there if all earlier lanes were full.
+fn route_overflow(holders: &[Holder], enqueue: fn(u16) -> Expressions) -> Vec<u8> {
+    let mut messages = Vec::new();
+    for lane in 1..LANES {
+        let encode = |holder: &Holder| {
+            let queue = holder.queue.wrapping_add(lane * LANE_DISTANCE);
+            [meta(META_MARK, &encode_mark(holder.queue)), enqueue(queue)].concat()
+        };
+        let rules: Vec<_> = holders.iter().map(encode).collect();
+        let priority = PRIORITY + i32::from(lane);
+        messages.extend(replace_hook(&format!("lane{lane}"), priority, &rules));
+    }
+    messages
+}
+
+fn encode_mark(queue: u16) -> [u8; 4] {
+    (MARK_PREFIX | u32::from(queue)).to_le_bytes()
+}
+
+/// Spares a packet that the member's own firewall has marked.
+fn set_mark(queue: u16) -> Expressions {
+    [
+        meta(META_MARK, &[0; 4]),
+        expression(
+            "immediate",
+            &[number(1, REGISTER), value(2, &encode_mark(queue))],
+        ),
+        expression("meta", &[number(2, META_MARK), number(3, REGISTER)]),
+    ]
+    .concat()
+}
+
+fn replace_hook(name: &str, priority: i32, rules: &[Expressions]) -> Vec<u8> {
+    let hook = nftables::hook("filter", PREROUTING, priority);
+    [empty_chain(name, &hook), TABLE.chain(name, &[], rules)].concat()
+}
+
+/// Only a chain that exists can be emptied or deleted.
+fn empty_chain(name: &str, hook: &[u8]) -> Vec<u8> {
+    [
+        TABLE.chain(name, hook, &[]),
+        TABLE.request(DELETE_RULES, 0, &[text(2, name)]),
+    ]
+    .concat()
 }
 
 pub async fn delete(stack: &dyn Stack) -> Result<()> {

@@ -9,7 +9,6 @@ use std::sync::Mutex;
 use banquet_macros::async_trait;
 use banquet_sdk::{Result, State};
 use banquet_sdk_tools::links::holders::{Holder, Launcher, apply, read_interfaces};
-use banquet_sdk_tools::monitor::Stack;
 use banquet_test_kit::network_faults::{
     Faults, Host, Namespaces, Network, check, check_waiting_packets, scenarios,
 };
@@ -174,8 +173,6 @@ fn holders_are_preferred_to_netem() {
         runtime.enable_all().build().unwrap().block_on(async {
             let (mut child, helper) = start_helper(&directory.path().join("helper")).await;
             let stack = HelperStack(helper.into());
-            // Without this file, a rootless engine would pass for another one.
-            stack.read_proc("net/../uid_map").await.unwrap();
             let interfaces = read_interfaces(&stack).await.unwrap().unwrap();
             assert!(interfaces.can_disturb_outgoing && interfaces.prefers_disturbing_incoming);
             child.kill().await.unwrap();
