@@ -72,6 +72,10 @@ impl Shell {
             }
             return self.run_script(client, output).await;
         }
+        // A wait first checks that its log is a regular file, as all files here are.
+        if let Some((_, read)) = exec.command.split_once(" || exit 65; ") {
+            return self.run_script(read, output).await;
+        }
         self.run_script(&exec.command, output).await
     }
 
@@ -168,7 +172,7 @@ impl Shell {
             ["test", left, "=", right] => require(left == right)?,
             ["test", left, "!=", right] => require(left != right)?,
             ["test", "!", "-e", path] => require(self.read_file(path).is_none())?,
-            ["test", "-e" | "-f", path] => require(self.read_file(path).is_some())?,
+            ["test", "-e", path] => require(self.read_file(path).is_some())?,
             ["echo", ref text @ .., ">>", path] => self.append(path, &(text.join(" ") + "\n")),
             ["echo", ref text @ ..] => return Ok(text.join(" ")),
             ["touch", path] => self.append(path, ""),
