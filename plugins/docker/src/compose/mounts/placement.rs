@@ -164,7 +164,7 @@ impl Placement<'_> {
         for (job, outcome) in jobs.into_iter().zip(outcomes) {
             match outcome {
                 Outcome::Copied(shapes) => {
-                    candidates.push(self.describe_copy(job, &shapes, is_from_inside)?)
+                    candidates.push(self.describe_copy(job, &shapes, is_from_inside)?);
                 }
                 Outcome::Declined => remainder.declined.push(job.request),
                 Outcome::Special => self.copies.special.extend([job.request.source]),

@@ -80,7 +80,7 @@ pub fn redirect_mounts(original: &Value, policy: &Policy, copies: &Copies) -> Va
             };
             match copies.locate(&source) {
                 Some(place) if mount["type"] == "volume" => {
-                    redirect_volume(&mut mounts[index], &place, &mut model)
+                    redirect_volume(&mut mounts[index], &place, &mut model);
                 }
                 Some(place) => redirect_bind(&mut mounts[index], &place, &mut model),
                 None => {}
