@@ -55,6 +55,23 @@ pub trait PowerControl: Send + Sync {
     /// Like [`Power::Stop`](crate::Power::Stop). Returns `None` if the machine was off already.
     async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>>;
 
+    /// Whether it implements [`PowerControl::shut_down_within`].
+    fn accepts_stop_timeout(&self) -> bool {
+        false
+    }
+
+    /// Like [`PowerControl::shut_down`], but it uses force after `limit`, whatever the settings say.
+    async fn shut_down_within(
+        &self,
+        _cx: &Context,
+        _state: &mut State,
+        _limit: Duration,
+    ) -> Result<Option<Shutdown>> {
+        Err(Error::unsupported(
+            "the driver takes no time limit for one shutdown",
+        ))
+    }
+
     /// Like [`Power::Kill`](crate::Power::Kill), but no packet tells the peers, such as a FIN or RST.
     async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()>;
 

@@ -12,6 +12,10 @@ $COMPOSE cp test.sh db:/copied
 docker exec "$($COMPOSE config | sed -n 's/^name: //p')-db-1" touch /seeded
 $COMPOSE run --rm -T db touch /data/seeded
 test "$($COMPOSE port db 80)" = "$KITCHEN_DB_PORT_80"
+$COMPOSE run --rm -T -v "$($COMPOSE config | sed -n 's/^name: //p')_data:/named" db cp /named/seeded /named/again
+$COMPOSE unpause db 2>&1 | grep 'not paused'
+$COMPOSE pause db
+$COMPOSE unpause db
 $COMPOSE stop db
 $COMPOSE start db
 test -z "$($COMPOSE -p no-such-project ps -q)"
@@ -30,7 +34,7 @@ fn act_on_the_copy_and_never_on_the_users_project() {
     let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], environment: [VERSION], volumes: ['data:/data']}}\nvolumes: {data: }";
     let steps = "{step: run, command: sh test.sh}
     {step: exec web-2, command: ls /seeded}
-    {step: exec db, command: ls /seeded /copied /data/seeded}";
+    {step: exec db, command: ls /seeded /copied /data/seeded /data/again}";
     let project = with_keys("mounts: private", services, steps)
         .file("test.sh", SCRIPT)
         .env("COMPOSE", &compose_command().unwrap().join(" "));
@@ -79,4 +83,21 @@ fn wait_takes_the_exit_code_of_a_service() {
             ran.complains("exit code 3, and not 0");
         }
     }
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn timeout_of_a_command_replaces_that_of_the_service() {
+    require("compose");
+    let services = r#"services:
+  db: {<<: *base, stop_grace_period: 1m, command: [sh, -c, 'trap "sleep 2; echo clean >>/log; exit" TERM; sleep 3600 & wait']}"#;
+    let steps = "{step: run, command: $COMPOSE restart -t 0 db}
+        {step: exec db, command: test ! -e /log}
+        {step: run, command: $COMPOSE restart db}
+        {step: exec db, command: grep clean /log}";
+    with_keys("", services, steps)
+        .env("COMPOSE", &compose_command().unwrap().join(" "))
+        .kitchen("test")
+        .succeeds()
+        .prints("needed SIGKILL");
 }

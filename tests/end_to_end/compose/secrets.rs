@@ -39,6 +39,13 @@ fn no_input_reaches_a_log_or_a_report() {
         .prints("404 for ****** ******")
         .complains("started with ****** ****** ****** --requirepass ******")
         .prints_no("hidden-");
+    project.kitchen("create").succeeds();
+    project
+        .kitchen("exec cache -c 'cat /run/secrets/*'")
+        .succeeds()
+        .prints("******")
+        .prints_no("hidden-");
+    project.kitchen("destroy").succeeds();
     let search = [
         "-rho",
         "hidden-[a-z]*",

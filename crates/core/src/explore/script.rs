@@ -233,7 +233,12 @@ impl<'a> Writer<'a> {
             Fault::NewAddress => stop(true),
             Fault::Pause => json!(format!("pause {own}")),
             Fault::Isolate => json!(format!("partition {own} | rest")),
-            Fault::Recreate => json!(format!("recreate {own}")),
+            Fault::Recreate if self.stack.outline.services.is_empty() => {
+                json!(format!("recreate {own}"))
+            }
+            Fault::Recreate => {
+                json!({"step": format!("recreate {own}"), "anonymous_volumes": "drop"})
+            }
             Fault::Cut => json!(format!("partition {own} | {other}")),
             Fault::Slow => {
                 let delay = match experiment.variation {

@@ -95,11 +95,17 @@ impl Machine<'_> {
             .transport(&self.instance.transport.name);
         let transport =
             transport.map_err(|it| Error::config("", it.to_string()).hint(it.hint()))?;
-        // The transport would wait for minutes for a machine whose hypervisor has ended.
         let driver = self
             .session
             .registry()
             .builtin_driver(&self.instance.driver.name);
+        if let Some(services) = driver.and_then(|driver| driver.as_services()) {
+            let variables = services.variables(&self.context(Kind::Driver)).await;
+            let mut gather = Gather::default();
+            gather.tree(&variables.map_err(|error| self.name_in(error))?);
+            self.session.secrets().learn(gather);
+        }
+        // The transport would wait for minutes for a machine whose hypervisor has ended.
         if let Some(driver) = driver.filter(|it| it.as_hypervisor().is_some()) {
             let context = self.context(Kind::Driver);
             let checked = driver.check_infrastructure(&context, &self.state).await;

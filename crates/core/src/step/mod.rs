@@ -23,6 +23,7 @@ pub(crate) use crate::plan::{
     Requirements, TitleUse, UserCommand,
 };
 pub(crate) use crate::run::api::handles::{FaultTarget, Machine, StepContext};
+pub(crate) use crate::run::api::power::ShutdownOptions;
 pub(crate) use crate::run::api::traits::{BlockContext, EncodeFault, Execute, ExecuteBlock, Fault};
 pub(crate) use crate::run::api::{
     CrashService, Enough, EvidenceService, FileFacts, LedgerEntry, LinkEffect, Member, PeerSet,

@@ -30,7 +30,11 @@ pub fn read_outline(project: &Project, root: &Path) -> Result<Outline> {
     for file in project.files.iter().chain(&project.env_file) {
         if !locate(file, root).exists() {
             let message = format!("the file {file} does not exist");
-            return Err(Error::new(ErrorKind::Config, message));
+            let mut error = Error::new(ErrorKind::Config, message);
+            if project.find_files(root).contains(file) {
+                error = error.hint("COMPOSE_FILE names it, in your environment or in `.env`.");
+            }
+            return Err(error);
         }
     }
     let name = hash(&(&project.files, &project.profiles, &project.environment));

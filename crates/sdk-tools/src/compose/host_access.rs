@@ -32,7 +32,10 @@ pub(super) fn find_engine_sockets(service: &Value) -> Vec<String> {
         let is_of_host = mount["type"] == "bind" || mount["type"] == "npipe";
         let is_above = SOCKET_DIRECTORIES
             .map(Path::new)
-            .contains(&Path::new(source));
+            .contains(&Path::new(source))
+            || SOCKET_NAMES
+                .iter()
+                .any(|name| Path::new(source).join(name).exists());
         if is_of_host && (is_above || is_socket(source) || is_socket(target)) {
             sockets.push(source.replace("$$", "$"));
         }

@@ -21,6 +21,8 @@ pub(super) fn forms(value: &str) -> BTreeSet<String> {
         forms.extend(escaped.iter().flat_map(|once| json(once)));
         forms.extend(escaped);
     }
+    // As Compose and make print it.
+    forms.insert(value.replace('$', "$$"));
     forms.extend(percent(value));
     forms.extend(html(value));
     for url_safe in [false, true] {

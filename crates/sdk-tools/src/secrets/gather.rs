@@ -253,6 +253,9 @@ impl Gather {
                 self.add(value, source);
             }
         }
+        if let Some(password) = find_mysql_password(text) {
+            self.add(password, source);
+        }
         if names::is_private_key(text) {
             self.add(text, source);
         }
@@ -370,6 +373,14 @@ fn addresses(text: &str) -> impl Iterator<Item = String> {
         let decoded = percent_decode(password);
         vec![password.to_owned(), decoded]
     })
+}
+
+/// Go's driver for MySQL writes an address as `user:PASSWORD@tcp(host)/database`.
+fn find_mysql_password(text: &str) -> Option<&str> {
+    let (before, _) = text.split_once("@tcp(")?;
+    let login = before.rsplit(' ').next()?.rsplit("://").next()?;
+    let (user, password) = login.split_once(':')?;
+    (user != password).then_some(password)
 }
 
 /// The values of `NAME=value`, `--name=value` and `--name value` in a command line whose names are

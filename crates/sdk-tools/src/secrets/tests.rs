@@ -399,3 +399,13 @@ fn public_names_stay_readable() {
         "kill-postgres.yml my-rabbitmq ****** ******"
     );
 }
+
+#[test]
+fn address_of_go_and_doubled_dollar_are_masked() {
+    let mut found = Gather::default();
+    found.variable("DSN", "app:dol$lar-sign@tcp(db:3306)/shop");
+    assert_eq!(
+        Secrets::of(found).mask("dol$lar-sign dol$$lar-sign"),
+        "****** ******"
+    );
+}

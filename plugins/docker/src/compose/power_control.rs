@@ -1,6 +1,7 @@
 //! [`PowerControl`] and [`MainProcess`] of the driver `compose`.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::main_process::{Launch, MainProcess, Process};
@@ -33,12 +34,20 @@ impl PowerControl for Compose {
     }
 
     async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        let switcher = self.switcher(cx, state).await?;
-        let stopping = async {
-            Hooks::read(&switcher.engine, cx)?.run_pre_stop().await?;
-            switcher.shut_down(false).await
-        };
-        cx.bounded("the stop of the container", stopping).await
+        self.stop_container(cx, state, None).await
+    }
+
+    fn accepts_stop_timeout(&self) -> bool {
+        true
+    }
+
+    async fn shut_down_within(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        limit: Duration,
+    ) -> Result<Option<Shutdown>> {
+        self.stop_container(cx, state, Some(limit)).await
     }
 
     async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -71,6 +80,20 @@ impl PowerControl for Compose {
 }
 
 impl Compose {
+    async fn stop_container(
+        &self,
+        cx: &Context,
+        state: &State,
+        limit: Option<Duration>,
+    ) -> Result<Option<Shutdown>> {
+        let switcher = self.switcher(cx, state).await?;
+        let stopping = async {
+            Hooks::read(&switcher.engine, cx)?.run_pre_stop().await?;
+            switcher.shut_down(false, limit).await
+        };
+        cx.bounded("the stop of the container", stopping).await
+    }
+
     async fn replace_container(
         &self,
         cx: &Context,

@@ -114,7 +114,10 @@ impl Startup<'_> {
                 may_run_script = tree.is_ok_and(|tree| tree.runs_script(&entrypoint));
                 if may_run_script && script_seen_at.is_zero() {
                     self.cx
-                        .note("waiting for the entry script of its image")
+                        .note(format!(
+                            "waiting for the entry script of {}",
+                            self.cx.identity.suite
+                        ))
                         .await;
                 }
                 if may_run_script {

@@ -6,7 +6,8 @@ use std::path::Path;
 use banquet_sdk::project_copy::SharedData;
 use banquet_sdk_tools::compose::Outline;
 
-use super::mounts::policy::Policy;
+use super::mounts::policy::{Policy, Source};
+use super::mounts::sharing::describe_source;
 
 pub fn list(policy: &Policy, outline: &Outline) -> Vec<SharedData> {
     let mut remarks = Vec::new();
@@ -18,7 +19,8 @@ pub fn list(policy: &Policy, outline: &Outline) -> Vec<SharedData> {
         for socket in &service.engine_sockets {
             let path = policy.resolve(Path::new(socket));
             if !policy.listed_paths().any(|listed| path.starts_with(listed)) {
-                remarks.push(describe_socket(&service.name, socket, &outline.name));
+                let written = describe_source(policy, &Source::Path(socket.into()));
+                remarks.push(describe_socket(&service.name, &written, &outline.name));
             }
         }
         for host in &service.host_names {

@@ -1,6 +1,7 @@
 //! [`PowerControl`] of the driver `docker`.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::main_process::MainProcess;
@@ -50,10 +51,20 @@ impl PowerControl for Docker {
     }
 
     async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        let lacks_init = !self.settings(cx)?.keys.systemd;
-        let switcher = self.switcher(cx, state).await?;
-        cx.bounded("the stop of the container", switcher.shut_down(lacks_init))
-            .await
+        self.stop_container(cx, state, None).await
+    }
+
+    fn accepts_stop_timeout(&self) -> bool {
+        true
+    }
+
+    async fn shut_down_within(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        limit: Duration,
+    ) -> Result<Option<Shutdown>> {
+        self.stop_container(cx, state, Some(limit)).await
     }
 
     async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -88,6 +99,21 @@ impl PowerControl for Docker {
 }
 
 impl Docker {
+    async fn stop_container(
+        &self,
+        cx: &Context,
+        state: &State,
+        limit: Option<Duration>,
+    ) -> Result<Option<Shutdown>> {
+        let lacks_init = !self.settings(cx)?.keys.systemd;
+        let switcher = self.switcher(cx, state).await?;
+        cx.bounded(
+            "the stop of the container",
+            switcher.shut_down(lacks_init, limit),
+        )
+        .await
+    }
+
     async fn replace_container(
         &self,
         cx: &Context,

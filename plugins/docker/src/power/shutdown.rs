@@ -6,6 +6,7 @@ use std::time::Duration;
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::values::parse_signal;
 use banquet_sdk::{Context, Power, Result, Status};
+use bollard::query_parameters::StopContainerOptionsBuilder;
 use tokio::time::{Instant, sleep};
 
 use super::processes::Processes;
@@ -19,13 +20,19 @@ const GRACE_SECONDS: i64 = 10;
 const POLL: Duration = Duration::from_millis(25);
 const KILLED: i64 = 137;
 
-pub async fn run(cx: &Context, member: &Destination<'_>, is_machine: bool) -> Result<Shutdown> {
+pub async fn run(
+    cx: &Context,
+    member: &Destination<'_>,
+    is_machine: bool,
+    limit: Option<Duration>,
+) -> Result<Shutdown> {
     let (engine, found) = (member.engine, &member.container);
     let id = found.id.as_deref().unwrap_or_default();
     let config = found.config.clone().unwrap_or_default();
     // A negative time means no limit.
     let grace = u64::try_from(config.stop_timeout.unwrap_or(GRACE_SECONDS))
         .map_or(Duration::MAX, Duration::from_secs);
+    let grace = limit.unwrap_or(grace);
     let signal = config.stop_signal.and_then(|it| parse_signal(&it).ok());
     let mut shutdown = Shutdown::default();
     shutdown.request = format!("SIG{}", signal.as_deref().unwrap_or("TERM"));
@@ -45,7 +52,18 @@ pub async fn run(cx: &Context, member: &Destination<'_>, is_machine: bool) -> Re
         }
     }
     let began = Instant::now();
-    switch(engine, id, Power::Stop).await?;
+    if let Some(limit) = limit {
+        let seconds = limit
+            .as_millis()
+            .div_ceil(1000)
+            .try_into()
+            .unwrap_or(i32::MAX);
+        let options = StopContainerOptionsBuilder::default().t(seconds).build();
+        let stopped = engine.docker.stop_container(id, Some(options)).await;
+        stopped.map_err(engine.doing("stop the container"))?;
+    } else {
+        switch(engine, id, Power::Stop).await?;
+    }
     let took = began.elapsed();
     shutdown.took += took;
     let ended = find::inspect(engine, id).await?.unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Switches the container of a member, and repairs what an interrupted call has left.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::{Context, Error, Power, Result, State};
@@ -40,12 +41,18 @@ impl Switcher<'_> {
     }
 
     /// With `is_machine`, the services that commands have started are asked to end first.
-    pub async fn shut_down(&self, is_machine: bool) -> Result<Option<Shutdown>> {
+    pub async fn shut_down(
+        &self,
+        is_machine: bool,
+        limit: Option<Duration>,
+    ) -> Result<Option<Shutdown>> {
         let (member, _turn) = self.prepare_end().await?;
         if !member.is_on() {
             return Ok(None);
         }
-        shutdown::run(self.cx, &member, is_machine).await.map(Some)
+        shutdown::run(self.cx, &member, is_machine, limit)
+            .await
+            .map(Some)
     }
 
     pub async fn kill_silently(&self, state: &mut State) -> Result<()> {

@@ -136,6 +136,19 @@ impl Abilities<'_> {
             .map_or(Ok(()), Err)
     }
 
+    pub fn require_stop_timeout(&self) -> Result<(), Error> {
+        match self.driver.as_power_control() {
+            Some(control) if control.accepts_stop_timeout() => Ok(()),
+            _ => {
+                let message = format!(
+                    "driver {} takes no `stop_timeout` from a step",
+                    self.member.driver.name
+                );
+                Err(Error::unsupported(message).hint("Set the time limit on the driver."))
+            }
+        }
+    }
+
     pub fn require_power_to_undo(&self, power: Power) -> Result<(), Error> {
         self.require_power(power, &[]).map_err(|mut error| {
             error.message += ": it could not be undone";

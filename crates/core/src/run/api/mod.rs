@@ -9,7 +9,7 @@ mod faults;
 pub(crate) mod handles;
 mod lifecycle;
 mod machine;
-mod power;
+pub(crate) mod power;
 mod repetition;
 mod report;
 mod service;

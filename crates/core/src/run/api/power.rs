@@ -1,5 +1,7 @@
 //! The ways in which a fault takes its machine down and brings it back.
 
+use std::time::Duration;
+
 use banquet_sdk::{Power, Status};
 
 use super::handles::{FaultTarget, Machine};
@@ -9,6 +11,13 @@ use crate::run::fault::{power, recreation, restarts, shutdown};
 use crate::run::services::health::is_service;
 
 const START: Switch = Switch::Power(Power::Start);
+
+#[derive(Clone, Copy)]
+pub(crate) struct ShutdownOptions {
+    pub must_be_graceful: bool,
+    /// In place of the driver's time limit.
+    pub limit: Option<Duration>,
+}
 
 impl FaultTarget<'_> {
     pub async fn kill_silently(&self) -> Result<(), Failure> {
@@ -21,15 +30,15 @@ impl FaultTarget<'_> {
     }
 
     /// Also reports how it ended, if the driver can tell.
-    pub async fn shut_down(&self, must_be_graceful: bool) -> Result<(), Failure> {
+    pub async fn shut_down(&self, options: ShutdownOptions) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
         if self.machine.driver()?.as_power_control().is_none() {
             return self.switch(Power::Stop).await;
         }
-        let ending = switch::apply(job, member, Switch::ShutDown, scope).await?;
-        shutdown::report(self, ending, must_be_graceful).await;
+        let ending = switch::apply(job, member, Switch::ShutDown(options.limit), scope).await?;
+        shutdown::report(self, ending, options.must_be_graceful).await;
         Ok(())
     }
 
@@ -40,7 +49,7 @@ impl FaultTarget<'_> {
         self.start(START, new_address).await
     }
 
-    pub async fn reboot(&self, must_be_graceful: bool, new_address: bool) -> Result<(), Failure> {
+    pub async fn reboot(&self, options: ShutdownOptions, new_address: bool) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -48,7 +57,7 @@ impl FaultTarget<'_> {
         if self.machine.driver()?.as_power_control().is_none() {
             return power::on(job, member, Switch::Power(Power::Reboot), scope).await;
         }
-        self.shut_down(must_be_graceful).await?;
+        self.shut_down(options).await?;
         let switch = if is_service(job, member) {
             Switch::Restart
         } else {
@@ -60,14 +69,14 @@ impl FaultTarget<'_> {
     /// The new machine is converged when its faults of power are struck off.
     pub async fn recreate(
         &self,
-        must_be_graceful: bool,
+        options: ShutdownOptions,
         converges: bool,
         drops_anonymous_volumes: bool,
     ) -> Result<(), Failure> {
         let Machine { job, member, .. } = self.machine;
         let _busy = job.exclude_actions(member).await;
         if !recreation::needs_machine(member) {
-            self.shut_down(must_be_graceful).await?;
+            self.shut_down(options).await?;
         }
         recreation::begin(job, member, converges, drops_anonymous_volumes)?;
         self.start(START, false).await

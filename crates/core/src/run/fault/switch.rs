@@ -1,5 +1,7 @@
 //! The calls to a driver that change the power of a machine.
 
+use std::time::Duration;
+
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::{Context, Driver, Error, Power, State};
 
@@ -14,7 +16,8 @@ use crate::run::services::health::is_service;
 #[derive(Clone, Copy)]
 pub(in crate::run) enum Switch {
     Power(Power),
-    ShutDown,
+    /// With a time limit in place of the driver's.
+    ShutDown(Option<Duration>),
     SilentKill,
     StartAtNewAddress,
     /// The start in the reboot of a service, which runs fewer hooks than a plain one.
@@ -29,7 +32,7 @@ impl Switch {
     fn power(self) -> Power {
         match self {
             Self::Power(power) => power,
-            Self::ShutDown => Power::Stop,
+            Self::ShutDown(_) => Power::Stop,
             Self::SilentKill => Power::Kill,
             Self::StartAtNewAddress | Self::Restart | Self::Recreate { .. } => Power::Start,
         }
@@ -45,7 +48,10 @@ impl Switch {
             (Self::Power(power), _) => driver.power(cx, state, power).await?,
             (Self::Restart, _) => driver.power(cx, state, Power::Reboot).await?,
             (_, None) => return Err(Error::unsupported("the driver does not support this fault")),
-            (Self::ShutDown, Some(control)) => return control.shut_down(cx, state).await,
+            (Self::ShutDown(Some(limit)), Some(control)) => {
+                return control.shut_down_within(cx, state, limit).await;
+            }
+            (Self::ShutDown(None), Some(control)) => return control.shut_down(cx, state).await,
             (Self::SilentKill, Some(control)) => control.kill_silently(cx, state).await?,
             (Self::StartAtNewAddress, Some(control)) => {
                 control.start_at_new_address(cx, state).await?;

@@ -89,7 +89,7 @@ pub(crate) async fn require_shell(
             let suite = &member.instance.suite;
             let message = format!("the image of {suite} has no shell, and this fault needs one");
             Err(Failure::new(Cause::Config, message)
-                .hint("`kill`, also of the main process, `pause` and network faults need none."))
+                .hint("`kill`, also of the main process, `pause` without `process`, and network faults need none."))
         }
         result => Ok(result.map(drop)?),
     }

@@ -139,7 +139,11 @@ pub fn warn_of_unused_entries(policy: &Policy, outline: &Outline) -> Vec<Error> 
         let is_copied = meant
             .iter()
             .any(|inner| copied.iter().any(|outer| overlap(inner, outer)));
-        if !is_copied {
+        if entry.contains('*') {
+            messages.push(format!(
+                "`{entry}` in `empty` is not read as a pattern; name the directory"
+            ));
+        } else if !is_copied {
             messages.push(format!(
                 "`{entry}` in `empty` matches no writable path or external volume that is copied"
             ));

@@ -58,6 +58,13 @@ pub fn plan_restart(outline: &Outline, named: &[String], has_followers: bool) ->
     steps
 }
 
+/// `resume` of a member that runs would fail the whole test, and not only the command.
+pub fn plan_resume(outline: &Outline, named: &[String], running: &[String]) -> Vec<String> {
+    let mut members = select_members(outline, named);
+    members.retain(|member| !running.contains(member));
+    write_step("resume", &members).into_iter().collect()
+}
+
 pub fn plan_other(outline: &Outline, named: &[String], action: &str) -> Vec<String> {
     let members = select_members(outline, named);
     let layers = match action {

@@ -194,6 +194,21 @@ impl Redirection {
             .collect()
     }
 
+    /// In the options of `compose run`, replaces the engine's names of the user's volumes by their keys,
+    /// which lead to those of the copy.
+    pub fn redirect_volumes(&self, arguments: &mut Arguments) {
+        let volumes = &self.outline.volumes;
+        for (option, value) in &mut arguments.options {
+            if ["-v", "--volume"].contains(&option.as_str())
+                && let Some((source, rest)) = value.as_ref().and_then(|text| text.split_once(':'))
+                && !volumes.contains_key(source)
+                && let Some((key, _)) = volumes.iter().find(|(_, name)| *name == source)
+            {
+                *value = Some(format!("{key}:{rest}"));
+            }
+        }
+    }
+
     /// Any other name stays as it is.
     pub fn members_of(&self, service: &str) -> Vec<String> {
         let found = self

@@ -112,6 +112,9 @@ impl Translator<'_> {
         if let Some(translation) = self.intercept(command, &arguments) {
             return translation;
         }
+        if command == "run" {
+            redirection.redirect_volumes(&mut arguments);
+        }
         // Dependencies may be off on purpose.
         if ["run", "up"].contains(&command.as_str()) {
             arguments.options.push(("--no-deps".into(), None));
@@ -175,7 +178,7 @@ impl Translator<'_> {
         }
         let step = self
             .find_action(command, &arguments)
-            .map(|action| Translation::Steps(vec![format!("{action} {}", members.join(", "))]))
+            .map(|action| self.plan_steps(action, &arguments, &members, false))
             .filter(|_| members.len() == arguments.operands.len());
         self.without_copy(command)
             .or(step)
@@ -220,7 +223,7 @@ impl Translator<'_> {
             ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
             _ => {
                 let action = self.find_action(command, arguments)?;
-                Some(Translation::Steps(self.plan_steps(action, arguments)))
+                Some(self.plan_steps(action, arguments, &arguments.operands, true))
             }
         }
     }
@@ -241,22 +244,34 @@ impl Translator<'_> {
         Some(if recreates { "recreate" } else { step })
     }
 
-    fn plan_steps(&self, action: &str, arguments: &Arguments) -> Vec<String> {
+    fn plan_steps(
+        &self,
+        action: &str,
+        arguments: &Arguments,
+        named: &[String],
+        follows_dependencies: bool,
+    ) -> Translation {
         let outline = &self.redirection.outline;
-        let named = &arguments.operands;
-        let mut steps = match action {
-            "start" => {
-                order::plan_start(outline, named, &self.redirection.list_running(self.caller))
-            }
+        if let Some(unknown) = named.iter().find(|name| outline.service_of(name).is_none()) {
+            return Translation::Refuse(format!("no such service: {unknown}"));
+        }
+        let running = || self.redirection.list_running(self.caller);
+        let steps = match action {
+            "resume" => order::plan_resume(outline, named, &running()),
+            _ if !follows_dependencies => vec![format!("{action} {}", named.join(", "))],
+            "start" => order::plan_start(outline, named, &running()),
             "reboot" => order::plan_restart(outline, named, !arguments.has(&["--no-deps"])),
             _ => order::plan_other(outline, named, action),
         };
-        if arguments.has(&RENEWS_VOLUMES) {
-            for step in &mut steps {
-                *step = json!({"step": step, "anonymous_volumes": "drop"}).to_string();
-            }
+        if steps.is_empty() && action == "resume" {
+            return Translation::Refuse("the service is not paused".into());
         }
-        steps
+        Translation::Steps(
+            steps
+                .into_iter()
+                .map(|step| add_keys(step, arguments))
+                .collect(),
+        )
     }
 
     fn print_port(&self, member: &str, port: &str) -> Translation {
@@ -271,6 +286,30 @@ impl Translator<'_> {
             )),
         }
     }
+}
+
+/// Gives a step that shuts members down the keys for the options of its command.
+fn add_keys(step: String, arguments: &Arguments) -> String {
+    if !["stop ", "reboot ", "recreate "]
+        .iter()
+        .any(|action| step.starts_with(action))
+    {
+        return step;
+    }
+    let mut keys = json!({"step": step});
+    for (name, value) in &arguments.options {
+        let seconds = value.as_ref().and_then(|text| text.parse::<u32>().ok());
+        match (name.as_str(), seconds) {
+            ("-t" | "--time" | "--timeout", Some(seconds)) => {
+                keys["stop_timeout"] = format!("{seconds}s").into()
+            }
+            (name, _) if RENEWS_VOLUMES.contains(&name) => {
+                keys["anonymous_volumes"] = "drop".into()
+            }
+            _ => {}
+        }
+    }
+    keys.to_string()
 }
 
 fn names_other_engine(global: &Arguments) -> bool {
@@ -332,6 +371,7 @@ mod tests {
                 words.retain(|it| !it.contains(root.path().to_str().unwrap()));
                 words.join(" ")
             }
+            Translation::Steps(steps) => steps.concat(),
             other => format!("{other:?}"),
         }
     }
@@ -359,7 +399,10 @@ mod tests {
                 "container exec -i pg ls pg",
                 "container exec -i copy-db ls pg",
             ),
-            ("restart -t 1 shop-web-2", r#"Steps(["reboot web-2"])"#),
+            (
+                "restart -t 1 shop-web-2",
+                r#"{"step":"reboot web-2","stop_timeout":"1s"}"#,
+            ),
             ("compose -f other.yaml down", "Unchanged"),
             ("compose -p other down", "Unchanged"),
             ("exec other ls pg", "Unchanged"),

@@ -1,13 +1,21 @@
 //! The keys that change how a machine goes down and comes back.
 
+use std::time::Duration;
+
 use banquet_sdk::power_control::PowerFeature;
 use serde::{Deserialize, Serialize};
 
 use crate::step::*;
+use crate::steps::faults::step::format_exactly;
 
 pub(super) const GRACEFUL: Key = key! {
     /// Fails the step if the shutdown needs force, such as SIGKILL.
     graceful: Flag, default "false"
+};
+
+pub(super) const STOP_TIMEOUT: Key = key! {
+    /// The time after which a container gets SIGKILL, rounded up to seconds.
+    stop_timeout: DURATION, default "that of the container"
 };
 
 pub(super) const NEW_ADDRESS: Key = key! {
@@ -31,6 +39,8 @@ pub(crate) struct PowerOptions {
     pub skips_converge: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drops_anonymous_volumes: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop_timeout: Option<Duration>,
 }
 
 impl PowerOptions {
@@ -43,7 +53,20 @@ impl PowerOptions {
             self.skips_converge.then_some(("converge", false)),
         ];
         let given = keys.into_iter().flatten();
-        given.map(|(key, value)| (key, value.to_string())).collect()
+        let limit = self
+            .stop_timeout
+            .map(|limit| ("stop_timeout", format_exactly(limit)));
+        given
+            .map(|(key, value)| (key, value.to_string()))
+            .chain(limit)
+            .collect()
+    }
+
+    pub(super) fn shutdown(self) -> ShutdownOptions {
+        ShutdownOptions {
+            must_be_graceful: self.graceful,
+            limit: self.stop_timeout,
+        }
     }
 
     pub(super) fn require(self, abilities: &Abilities<'_>) -> Result<(), Error> {
@@ -55,6 +78,9 @@ impl PowerOptions {
                 "give a member a new address",
                 Some(PowerFeature::NewAddress),
             )?;
+        }
+        if self.stop_timeout.is_some() {
+            abilities.require_stop_timeout()?;
         }
         if self.graceful {
             abilities.require_power_control("tell whether a shutdown is graceful", None)?;

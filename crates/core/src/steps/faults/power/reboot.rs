@@ -2,7 +2,7 @@
 
 use banquet_sdk::Power;
 
-use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions};
+use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions, STOP_TIMEOUT};
 use super::stop::Stop;
 use crate::step::*;
 
@@ -12,7 +12,7 @@ pub(crate) struct Reboot(pub PowerOptions);
 impl Declare for Reboot {
     const FORM: Form = Form {
         meaning: "Restarts members, reports how they ended, and waits until they are reachable and `ready`.",
-        declared_keys: keys! { GRACEFUL; NEW_ADDRESS; },
+        declared_keys: keys! { GRACEFUL; STOP_TIMEOUT; NEW_ADDRESS; },
         example: "- reboot web1\n- verify web1",
         ..Form::fault("reboot MEMBERS")
     };
@@ -20,6 +20,7 @@ impl Declare for Reboot {
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
         Ok(Self(PowerOptions {
             graceful: fields.flag("graceful"),
+            stop_timeout: fields.duration("stop_timeout"),
             new_address: fields.flag("new_address"),
             ..PowerOptions::default()
         }))
@@ -57,7 +58,7 @@ impl Fault for Reboot {
     }
 
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        target.reboot(self.0.graceful, self.0.new_address).await
+        target.reboot(self.0.shutdown(), self.0.new_address).await
     }
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 
 use banquet_sdk::power_control::PowerFeature;
 
-use super::options::{GRACEFUL, PowerOptions, is_turned_off};
+use super::options::{GRACEFUL, PowerOptions, STOP_TIMEOUT, is_turned_off};
 use super::stop::Stop;
 use crate::step::*;
 
@@ -13,7 +13,7 @@ impl Declare for Recreate {
         meaning: "Replaces members by new machines with the same volumes, as a deployment does. It \
                   repeats their converges, and waits until they are `ready`.",
         declared_keys: keys! {
-            GRACEFUL;
+            GRACEFUL; STOP_TIMEOUT;
             /// With `false`, the new machine is left for a later `converge`.
             converge: Flag, default "true";
             /// With `drop`, a container loses its anonymous volumes, as with `docker compose down` and `up`.
@@ -26,6 +26,7 @@ impl Declare for Recreate {
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
         Ok(Self(PowerOptions {
             graceful: fields.flag("graceful"),
+            stop_timeout: fields.duration("stop_timeout"),
             skips_converge: is_turned_off(fields, "converge"),
             drops_anonymous_volumes: fields.one_of("anonymous_volumes", &["keep", "drop"])
                 == Some("drop"),
@@ -40,7 +41,8 @@ impl DescribeFault for Recreate {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        abilities.require_power_control("recreate a member", Some(PowerFeature::Recreate))
+        abilities.require_power_control("recreate a member", Some(PowerFeature::Recreate))?;
+        self.0.require(abilities)
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {
@@ -70,7 +72,7 @@ impl Fault for Recreate {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         target
             .recreate(
-                self.0.graceful,
+                self.0.shutdown(),
                 !self.0.skips_converge,
                 self.0.drops_anonymous_volumes,
             )

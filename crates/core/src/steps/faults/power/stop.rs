@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Power, Status};
 
-use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions};
+use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions, STOP_TIMEOUT};
 use crate::step::*;
 
 #[derive(Default)]
@@ -11,7 +11,7 @@ pub(crate) struct Stop(pub PowerOptions);
 impl Declare for Stop {
     const FORM: Form = Form {
         meaning: "Shuts members down in order, and reports how they ended.",
-        declared_keys: keys! { FOR; GRACEFUL; NEW_ADDRESS; },
+        declared_keys: keys! { FOR; GRACEFUL; STOP_TIMEOUT; NEW_ADDRESS; },
         example: "- stop web1\n- start web1\n- verify web1",
         ..Form::fault("stop MEMBERS")
     };
@@ -19,6 +19,7 @@ impl Declare for Stop {
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
         Ok(Self(PowerOptions {
             graceful: fields.flag("graceful"),
+            stop_timeout: fields.duration("stop_timeout"),
             new_address: fields.flag("new_address"),
             ..PowerOptions::default()
         }))
@@ -53,7 +54,7 @@ impl Fault for Stop {
     }
 
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        target.shut_down(self.0.graceful).await
+        target.shut_down(self.0.shutdown()).await
     }
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
