@@ -48,7 +48,12 @@ fn observe_compose() -> Observations {
     let project = prepare();
     let _down = Cleanup(|| drop(compose(&project, &["down", "--volumes", "--rmi=local"])));
     compose(&project, &["up", "--detach"]).unwrap();
-    let output = project.other_command("sh").arg("observe").output().unwrap();
+    let output = project
+        .other_command("sh")
+        .arg("observe")
+        .env("COMPOSE_WORDS", compose_command().unwrap().join(" "))
+        .output()
+        .unwrap();
     assert!(
         output.status.success(),
         "{}",

@@ -188,14 +188,20 @@ impl Stack<'_> {
                 self.cx
                     .note(format!("building the image of {member}"))
                     .await;
-                let built = self
-                    .run(
+                let services = [*member];
+                let build = || {
+                    self.run(
                         model,
                         &["build", "--force-rm", "--"],
-                        &[member],
+                        &services,
                         BUILD_LIMIT,
                     )
-                    .await;
+                };
+                let built = match build().await {
+                    // The classic builder fails if another project removes a cached layer meanwhile.
+                    Err(error) if error.message.contains("No such image: sha256:") => build().await,
+                    result => result,
+                };
                 if let Err(error) = built {
                     let error = error.while_doing(format!("build the service {member}"));
                     return Err(StartError::in_service(member, error));

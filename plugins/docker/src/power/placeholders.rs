@@ -26,6 +26,7 @@ pub const KEY: &str = "docker_placeholders";
 const MAX_KEPT: usize = 50;
 /// The most placeholders that one move may start.
 const MAX_STARTED: usize = 64;
+const MAX_ROUNDS: usize = 10;
 
 /// The placeholders of one move.
 pub struct Placeholders<'a> {
@@ -61,24 +62,39 @@ impl<'a> Placeholders<'a> {
 
     /// Occupies the old addresses for good, and `others` until [`Self::finish`].
     pub async fn occupy(&mut self, others: &Addresses, state: &mut State) -> Result<()> {
-        self.displace_helpers(state).await?;
-        for (wanted, is_lasting) in [(&self.old.clone(), true), (others, false)] {
-            loop {
-                let free = self.find_free(wanted).await?;
-                if free.is_empty() {
-                    break;
-                }
-                let name = self.start_one(is_lasting, state).await?;
-                for (network, addresses) in free {
-                    join(self.engine, &network, &name, &addresses).await?;
-                }
+        let old = self.old.clone();
+        // The helper of another member's start can take one of them between two requests.
+        for round in 0..MAX_ROUNDS {
+            let has_met_helper = self.displace_helpers(state, round == 0).await?;
+            self.fill(&old, true, state).await?;
+            if round > 0 && !has_met_helper {
+                break;
             }
         }
+        self.fill(others, false, state).await?;
         for (network, id) in &self.displaced {
             // It may have ended with an earlier command.
             let _ = attach::connect(self.engine, network, id, None).await;
         }
         Ok(())
+    }
+
+    async fn fill(
+        &mut self,
+        wanted: &Addresses,
+        is_lasting: bool,
+        state: &mut State,
+    ) -> Result<()> {
+        loop {
+            let free = self.find_free(wanted).await?;
+            if free.is_empty() {
+                return Ok(());
+            }
+            let name = self.start_one(is_lasting, state).await?;
+            for (network, addresses) in free {
+                join(self.engine, &network, &name, &addresses).await?;
+            }
+        }
     }
 
     /// Frees all addresses but the old ones.
@@ -107,11 +123,12 @@ impl<'a> Placeholders<'a> {
         remove_named(self.engine, self.cx, state, &unneeded).await
     }
 
-    /// A helper that has started while the member was off may have its address.
-    async fn displace_helpers(&mut self, state: &State) -> Result<()> {
-        let helpers = helper::list_ids(self.engine, &self.cx.identity).await?;
+    /// A helper that has started while the member was off may have its address. Returns whether one had.
+    async fn displace_helpers(&mut self, state: &State, warns: bool) -> Result<bool> {
+        let mut has_met_helper = false;
         for network in &self.networks {
             let found = network::inspect(self.engine, network).await?;
+            let helpers = helper::list_ids(self.engine, &self.cx.identity).await?;
             for (id, user) in found.containers.unwrap_or_default() {
                 let used = parse_all([&user.ipv4_address, &user.ipv6_address]);
                 let name = user.name.unwrap_or_default();
@@ -119,14 +136,16 @@ impl<'a> Placeholders<'a> {
                 let Some(address) = taken.filter(|_| !stored_names(state).contains(&name)) else {
                     continue;
                 };
-                if !helpers.contains(&id) {
+                let is_helper = helpers.contains(&id);
+                has_met_helper |= is_helper;
+                if !is_helper && warns {
                     self.cx.note(format!("warning: the old address {address} may answer: the engine gave it to {name} while this member was off")).await;
-                } else if attach::disconnect(self.engine, network, &id).await.is_ok() {
+                } else if is_helper && attach::disconnect(self.engine, network, &id).await.is_ok() {
                     self.displaced.push((network.clone(), id));
                 }
             }
         }
-        Ok(())
+        Ok(has_met_helper)
     }
 
     /// Each network in which some of `wanted` are free, with these addresses.

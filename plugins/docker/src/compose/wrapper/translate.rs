@@ -301,10 +301,10 @@ fn add_keys(step: String, arguments: &Arguments) -> String {
         let seconds = value.as_ref().and_then(|text| text.parse::<u32>().ok());
         match (name.as_str(), seconds) {
             ("-t" | "--time" | "--timeout", Some(seconds)) => {
-                keys["stop_timeout"] = format!("{seconds}s").into()
+                keys["stop_timeout"] = format!("{seconds}s").into();
             }
             (name, _) if RENEWS_VOLUMES.contains(&name) => {
-                keys["anonymous_volumes"] = "drop".into()
+                keys["anonymous_volumes"] = "drop".into();
             }
             _ => {}
         }
