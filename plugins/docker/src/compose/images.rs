@@ -54,15 +54,3 @@ impl Published {
         }
     }
 }
-
-/// The service whose build makes `image`. Without a name, Compose calls an image `PROJECT-SERVICE`.
-pub fn find_builder<'a>(model: &'a Value, image: &str) -> Option<&'a str> {
-    let project = model["name"].as_str().unwrap_or_default();
-    let (builder, _) = entries(&model["services"]).find(|(name, service)| {
-        let default = format!("{project}-{name}");
-        let own = service["image"].as_str().unwrap_or(&default);
-        service["build"].is_object()
-            && own.trim_end_matches(":latest") == image.trim_end_matches(":latest")
-    })?;
-    Some(builder)
-}

@@ -9,7 +9,6 @@ use banquet_sdk::Identity;
 use banquet_sdk_tools::compose::{Outline, Service, find_service_of_container};
 use serde_json::{Map, Value, json};
 
-use super::images::find_builder;
 use crate::containers::labels;
 use crate::containers::labels::{Origin, SERVICE_TAG_PREFIX};
 
@@ -292,6 +291,18 @@ impl Isolation<'_> {
         let recipe = json!([service["build"], service["platform"]]).to_string();
         blake3::hash(recipe.as_bytes()).to_hex()[..16].to_owned()
     }
+}
+
+/// The service whose build makes `image`. Without a name, Compose calls an image `PROJECT-SERVICE`.
+fn find_builder<'a>(model: &'a Value, image: &str) -> Option<&'a str> {
+    let project = model["name"].as_str().unwrap_or_default();
+    let (builder, _) = entries(&model["services"]).find(|(name, service)| {
+        let default = format!("{project}-{name}");
+        let own = service["image"].as_str().unwrap_or(&default);
+        service["build"].is_object()
+            && own.trim_end_matches(":latest") == image.trim_end_matches(":latest")
+    })?;
+    Some(builder)
 }
 
 /// Proxies such as Traefik find the port of a service among its exposed ones.

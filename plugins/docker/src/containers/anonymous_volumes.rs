@@ -1,14 +1,17 @@
 //! Names the data that a container keeps in anonymous volumes. It survives a replacement of the
 //! container, but not its removal, so a test would otherwise miss that a named volume is lacking.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Context;
 use bollard::models::ContainerInspectResponse;
 
 use super::archive::read_archive_start;
-use super::replace::Volumes;
 use crate::engine::client::Engine;
+
+/// The names of volumes, by their paths in the container.
+pub type Volumes = BTreeMap<String, String>;
 
 /// The fate of anonymous volumes when their container is replaced.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -1,14 +1,12 @@
 //! Passes the anonymous volumes of a container on to its successor. That mounts them by name, so the
 //! engine no longer removes them with it.
 
-use std::collections::BTreeMap;
-
 use banquet_sdk::{Context, Error, Result, State};
 use bollard::models::{ContainerInspectResponse, HostConfig};
 use serde_json::json;
 
 use crate::config::settings::Settings;
-use crate::containers::anonymous_volumes::AnonymousVolumes;
+use crate::containers::anonymous_volumes::{AnonymousVolumes, Volumes};
 use crate::containers::{find, labels, remove, volume_marker};
 use crate::engine::client::{Engine, SETTLE, appearing};
 
@@ -16,9 +14,6 @@ use crate::engine::client::{Engine, SETTLE, appearing};
 pub const REPLACING: &str = "docker_replacing";
 /// State key: the [`Volumes`] of earlier containers.
 pub const INHERITED: &str = "docker_volumes";
-
-/// The names of volumes, by their paths in the container.
-pub type Volumes = BTreeMap<String, String>;
 
 pub fn inherited(state: &State) -> Volumes {
     serde_json::from_value(state.get(INHERITED).cloned().unwrap_or_default()).unwrap_or_default()
