@@ -14,6 +14,9 @@ use serde::Deserialize;
 
 use crate::cli::error::CliError;
 
+/// The time and memory of a split grow with the number of parts.
+const MOST_PARTS: usize = 1_000_000;
+
 // Which part of what is selected.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Split {
@@ -43,6 +46,9 @@ impl FromStr for Part {
                 of: of.parse().ok()?,
             })
         });
+        if numbers.is_some_and(|part| part.of > MOST_PARTS) {
+            return Err("there can be at most 1,000,000 parts");
+        }
         numbers
             .filter(|part| part.number >= 1 && part.number <= part.of)
             .ok_or("a part is N/M, such as 1/4: N counts from 1 to M")
@@ -278,5 +284,14 @@ mod tests {
             assert!(text.parse::<Part>().is_err(), "{text}");
         }
         assert_eq!("1/4".parse(), Ok(Part { number: 1, of: 4 }));
+    }
+
+    #[test]
+    fn too_many_parts_are_refused() {
+        assert!("1/1000000".parse::<Part>().is_ok());
+        assert_eq!(
+            "1/4000000000".parse::<Part>(),
+            Err("there can be at most 1,000,000 parts")
+        );
     }
 }

@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 
 use crate::edn::{self, Field};
-use crate::syntax::{is_nil, list_items, object_start, parse_map, split_word, unquote};
+use crate::syntax::{
+    is_nested_too_deeply, is_nil, list_items, object_start, parse_map, split_word, unquote,
+};
 
 /// The operations of the built-in checks, which may be printed in any letter case.
 pub(crate) const OPERATIONS: [&str; 8] = [
@@ -94,7 +96,11 @@ impl<'a> Line<'a> {
             .entries
             .into_iter()
             .map(|(name, value)| (name, value.into()));
-        Self::from_object(fields, map.is_complete)
+        let mut line = Self::from_object(fields, map.is_complete)?;
+        if !map.is_complete && is_nested_too_deeply(text) {
+            line.problem = Some("has brackets that are nested more than 32 deep");
+        }
+        Some(line)
     }
 
     fn from_words(text: &'a str) -> Option<Self> {

@@ -2,7 +2,7 @@
 
 use crate::history::{History, Operation};
 use crate::line::Line;
-use crate::splitter::Splitter;
+use crate::splitter::{LONGEST_OBJECT, Splitter};
 
 /// Begins the line with which a stored history says that it lacks an operation.
 const INCOMPLETE: &str = "; this history is incomplete: ";
@@ -50,8 +50,15 @@ impl Reader {
             is_file: true,
             ..Self::default()
         };
-        for line in lines.into_iter().map(Some).chain([None]) {
+        for (index, line) in lines.into_iter().map(Some).chain([None]).enumerate() {
             match line {
+                Some((_, line)) if line.as_ref().len() > LONGEST_OBJECT => {
+                    return Err(format!(
+                        "line {} of the history is longer than {} MiB",
+                        index + 1,
+                        LONGEST_OBJECT >> 20
+                    ));
+                }
                 Some((at, line)) => reader.push(line.as_ref(), at),
                 None => reader.finish(),
             }

@@ -7,8 +7,8 @@ use std::mem::take;
 use crate::line::Line;
 use crate::syntax::{can_open_quote, is_separator, object_start, parse_map};
 
-/// The search for the end of an object stops after so many bytes.
-const LONGEST_OBJECT: usize = 64 << 20;
+/// The search for the end of an object stops after so many bytes. No line may be longer either.
+pub(crate) const LONGEST_OBJECT: usize = 64 << 20;
 
 #[derive(Debug, Default)]
 pub(crate) struct Splitter {

@@ -12,7 +12,9 @@ use crate::tree::{Content, Node, read_document};
 /// Reads a file with one document. If `T` asks for a list or map, null is an empty one. If it asks for
 /// a boolean, the words of `parse_boolean` count in every dialect.
 pub fn from_str<T: DeserializeOwned>(text: &str, dialect: Dialect) -> Result<T, Error> {
-    T::deserialize(read_document(text, dialect)?)
+    read_document(text, dialect)
+        .and_then(T::deserialize)
+        .map_err(|error| error.name_invisible_character(text))
 }
 
 /// A scalar as it was written, even if it is empty or `null`. A `String` refuses these.

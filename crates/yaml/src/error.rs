@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::de::{Expected, Unexpected};
 
+use crate::characters::{describe, is_invisible};
 use crate::events::SyntaxError;
 use crate::limits::{Failure, Limit};
 
@@ -27,11 +28,43 @@ impl Error {
         Self::new(line, "is not valid YAML")
     }
 
+    /// Adds the nearest character that looks like indentation or like the space after a colon, but is
+    /// neither. The parser may notice that only in another line.
+    pub(crate) fn name_invisible_character(mut self, text: &str) -> Self {
+        let own_line = self.line.unwrap_or(1);
+        let nearest = (1_usize..)
+            .zip(text.trim_start_matches('\u{feff}').lines())
+            .filter_map(|(number, line)| Some((number, describe_false_space(line)?)))
+            .min_by_key(|(number, _)| number.abs_diff(own_line));
+        if let Some((number, character)) = nearest {
+            self.problem = format!(
+                "{}; line {number} has {character}, where YAML needs normal spaces",
+                self.problem
+            );
+        }
+        self
+    }
+
     /// Sets the line, unless a nested value has set it.
     pub(crate) fn or_at_line(mut self, line: usize) -> Self {
         self.line.get_or_insert(line);
         self
     }
+}
+
+fn describe_false_space(line: &str) -> Option<String> {
+    let content = line.trim_start_matches([' ', '-']);
+    if content.starts_with('#') {
+        return None;
+    }
+    if content.starts_with('\t') {
+        return Some("a tab".into());
+    }
+    let (key, value) = content.split_once(':').unwrap_or((content, ""));
+    key.chars()
+        .chain(value.chars().next())
+        .find(|character| is_invisible(*character))
+        .map(describe)
 }
 
 impl fmt::Display for Error {

@@ -6,6 +6,7 @@
 
 #![doc(hidden)]
 
+pub mod characters;
 mod deserializer;
 mod dialect;
 mod error;

@@ -186,3 +186,22 @@ fn binary_and_timestamp_tags_give_text() {
         from_str("[!!binary aHVz aA==, !!timestamp 2026-01-02]", Literal).unwrap();
     assert_eq!(values, ["hush", "2026-01-02"]);
 }
+
+#[test]
+fn a_tab_or_a_no_break_space_is_named() {
+    type Sites = std::collections::BTreeMap<String, std::collections::BTreeMap<String, String>>;
+    for (line, character) in [
+        ("\turl: a", "a tab"),
+        ("\u{a0}\u{a0}url: a", "a no-break space (U+00A0)"),
+        ("  url:\u{a0}a", "a no-break space (U+00A0)"),
+    ] {
+        let text = format!("lab:\n{line}\n  token: hush\n");
+        let message = crate::from_str::<Sites>(&text, Dialect::Literal)
+            .unwrap_err()
+            .to_string();
+        assert!(
+            message.contains(&format!("; line 2 has {character}, ")),
+            "{message}"
+        );
+    }
+}

@@ -188,3 +188,15 @@ fn cell_of_the_report_opens_its_timeline() {
     }
     assert_ne!(page.eval(&visible(".trial .outage")), json!([]));
 }
+
+#[ignore_without("sandbox")]
+#[test]
+fn results_of_a_newer_kitchen_are_not_replaced() {
+    let newer = r#"{"format": 99}"#;
+    let project = fixture().file(".kitchen/explore/last.json", newer);
+    project
+        .kitchen("explore --budget 1s")
+        .exits(20)
+        .complains("format 99");
+    assert_eq!(project.read(".kitchen/explore/last.json"), newer);
+}

@@ -2,7 +2,6 @@
 //! provenance, old forms moved, shapes and keys checked. Called by the matrix and the command line.
 
 pub(crate) mod based_on;
-mod characters;
 mod check;
 mod compose;
 pub(crate) mod count;

@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use banquet_sdk::{Origin, wording};
 use banquet_sdk_tools::{Gather, Secrets};
+use banquet_yaml::characters;
 use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanContents};
 
 pub use miette::Severity;
 
 use super::source::{Place, Source, Sources, Span};
 use super::suggestion::{find_synonym, nearest};
-use super::{characters, excerpt, misplaced};
+use super::{excerpt, misplaced};
 
 /// One thing that is wrong.
 #[derive(Clone, thiserror::Error)]

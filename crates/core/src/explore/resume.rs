@@ -40,6 +40,9 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
             Err(error) => return Err(refuse(format!("read {LAST_FILE}: {error}"))),
         };
         prepare_resumption(&mut results, stack);
+    } else {
+        // This exploration would replace the file.
+        Format::EXPLORATION.check_file(&stack.root().join(LAST_FILE))?;
     }
     Ok(Exploration {
         format: Format::EXPLORATION.version,

@@ -1,6 +1,7 @@
 //! Histories that are known to be good or bad.
 
 mod files;
+mod limits;
 mod spellings;
 mod transactions;
 mod unique;

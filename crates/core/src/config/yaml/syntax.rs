@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use banquet_yaml::characters::is_invisible;
 use banquet_yaml::events::{Place, SyntaxError};
 use banquet_yaml::limits::{Failure, Limit};
 
 use super::typography::{self, DOUBLE_QUOTES, Lookalike, SINGLE_QUOTES, USE_STRAIGHT_QUOTES};
-use crate::config::characters::is_invisible;
 use crate::config::problem::{Problem, SPACE_AFTER_COLON, Severity, lacks_space};
 use crate::config::source::{Source, Span, small};
 

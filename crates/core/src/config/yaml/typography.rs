@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use crate::config::characters::{describe, is_invisible, is_zero_width, remedy};
+use banquet_yaml::characters::{describe, is_invisible, is_zero_width, remedy};
+
 use crate::config::problem::Problem;
 use crate::config::source::{Source, Span, small};
 

@@ -2,12 +2,12 @@
 //! or like nothing.
 
 /// Whether `character` looks like a space, and YAML reads it as text.
-pub(super) fn is_unusual_space(character: char) -> bool {
+pub fn is_unusual_space(character: char) -> bool {
     !character.is_ascii() && character.is_whitespace()
 }
 
 /// Whether `character` has no width: joiners, marks of direction, the soft hyphen.
-pub(super) fn is_zero_width(character: char) -> bool {
+pub fn is_zero_width(character: char) -> bool {
     matches!(
         character,
         '\u{AD}'
@@ -20,12 +20,12 @@ pub(super) fn is_zero_width(character: char) -> bool {
     )
 }
 
-pub(super) fn is_invisible(character: char) -> bool {
+pub fn is_invisible(character: char) -> bool {
     is_unusual_space(character) || is_zero_width(character)
 }
 
 /// Names an invisible character for a message: "a no-break space (U+00A0)".
-pub(super) fn describe(character: char) -> String {
+pub fn describe(character: char) -> String {
     let name = match character {
         '\u{A0}' | '\u{2007}' | '\u{202F}' => "a no-break space",
         '\u{AD}' => "a soft hyphen",
@@ -40,7 +40,7 @@ pub(super) fn describe(character: char) -> String {
 }
 
 /// The sentence that says what to do about an invisible character.
-pub(super) fn remedy(character: char) -> &'static str {
+pub fn remedy(character: char) -> &'static str {
     if is_zero_width(character) {
         "Delete the invisible character, or type this line again."
     } else {
