@@ -118,7 +118,7 @@ pub(super) async fn pump(
             reader.consume(read);
             progress.read.fetch_add(read as u64, Relaxed);
             for text in lines {
-                output.line(Line { stream, text }).await;
+                write_line(output, Line { stream, text }).await;
             }
         }
     }
@@ -128,6 +128,12 @@ pub(super) async fn pump(
     // At its end a pipe has no more to come.
     progress.idle.store(true, Relaxed);
     Ok(())
+}
+
+/// A chunk of `yes` has 32,768 lines. If `output` never waits, time limits and signals would get no turn.
+async fn write_line(output: &dyn Output, line: Line) {
+    output.line(line).await;
+    tokio::task::coop::consume_budget().await;
 }
 
 /// Passes chunks of a command's two streams to an [`Output`], line by line.
@@ -146,7 +152,7 @@ impl<'a> LineWriter<'a> {
     /// Writes the lines that `chunk` completes.
     pub async fn push(&mut self, stream: Stream, chunk: &[u8]) {
         for text in self.splitters[usize::from(stream == Stream::Err)].push(chunk) {
-            self.output.line(Line { stream, text }).await;
+            write_line(self.output, Line { stream, text }).await;
         }
     }
 
@@ -255,6 +261,18 @@ fn character_start(bytes: &[u8], at: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_flood_of_short_lines_lets_other_work_run() {
+        let flood = b"y\n".repeat(10_000);
+        let collected = Collect::default();
+        tokio::select! {
+            biased;
+            _ = forward(Some(&flood[..]), Stream::Out, &collected) => {}
+            () = async {} => {}
+        }
+        assert!(collected.into_parts().0.lines().count() < 1000);
+    }
 
     #[test]
     fn lines_are_cut_whatever_the_chunks() {

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::pin::Pin;
 use std::time::Duration;
 
-use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin, Stream};
+use banquet_sdk::{Error, Exec, ExitStatus, Output, PortStream, Result, Stdin, Stream};
 use banquet_sdk_tools::container::marker::UntilMarker;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::shell::unlisted;
@@ -166,10 +166,7 @@ impl Process<'_> {
         to: &dyn Output,
     ) -> Result<Option<ExitStatus>> {
         let mut markers = [UntilMarker::new(token), UntilMarker::new(token)];
-        let mut lines = [
-            process::LineSplitter::default(),
-            process::LineSplitter::default(),
-        ];
+        let mut lines = process::LineWriter::new(to);
         let (mut quiet, mut over) = (QUIET, false);
         while markers.iter().any(|marker| marker.code.is_none()) {
             let frame = match tokio::time::timeout(quiet, output.next()).await {
@@ -198,22 +195,13 @@ impl Process<'_> {
                 other => (Stream::Out, other.into_bytes()),
             };
             let index = usize::from(stream == Stream::Err);
-            for text in lines[index].push(&markers[index].push(&bytes)) {
-                to.line(Line { stream, text }).await;
-            }
+            lines.push(stream, &markers[index].push(&bytes)).await;
         }
         let status = markers[0].code.map(ExitStatus);
-        for ((splitter, marker), stream) in lines
-            .iter_mut()
-            .zip(markers)
-            .zip([Stream::Out, Stream::Err])
-        {
-            let mut rest = splitter.push(&marker.finish());
-            rest.extend(splitter.finish());
-            for text in rest {
-                to.line(Line { stream, text }).await;
-            }
+        for (marker, stream) in markers.into_iter().zip([Stream::Out, Stream::Err]) {
+            lines.push(stream, &marker.finish()).await;
         }
+        lines.finish().await;
         Ok(status)
     }
 }

@@ -38,7 +38,8 @@ impl Sink {
             .place_mut()
             .is_some_and(|it| it.step.contains(&Place::UNREPORTED))
         {
-            return;
+            // A check that prints without end must leave its time limit a turn.
+            return tokio::task::coop::consume_budget().await;
         }
         self.mask(&mut kind);
         let event = Event {
