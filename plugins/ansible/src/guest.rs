@@ -475,7 +475,8 @@ pub async fn result_of(
     status: ExitStatus,
     playbook: &str,
 ) -> Result<Changes> {
-    if !status.success() {
+    // The exit code may be that of a wrapper. That of the user's own command is meant as it is.
+    if !status.success() || (recap.shows_failure() && config.ansible_playbook_command.is_none()) {
         return Err(recap.error(&format!("ansible-playbook {playbook}"), status.0));
     }
     if recap.nobody() {

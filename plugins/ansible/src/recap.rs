@@ -17,6 +17,10 @@ pub struct Recap {
     plays: usize,
     plays_for_nobody: usize,
     count: Option<u64>,
+    /// Whether the last recap has a host that has failed or was never reached.
+    has_failed_host: bool,
+    /// Whether a play began after the last failure, which `clear_host_errors` allows.
+    has_continued: bool,
     /// The patterns of plays that name no host and no group.
     unknown_patterns: Vec<String>,
     /// Whether the last line named one. Ansible wraps a long warning.
@@ -43,8 +47,10 @@ impl Recap {
             self.task = task[..end].to_owned();
         } else if line.starts_with("PLAY RECAP") {
             (self.in_error, self.in_recap) = (false, true);
+            self.has_failed_host = false;
         } else if line.starts_with("PLAY [") {
             self.plays += 1;
+            self.has_continued = !self.failures.is_empty();
         } else if line == "skipping: no hosts matched" {
             self.plays_for_nobody += 1;
         } else if let Some((_, pattern)) = line.split_once("host pattern, ignoring:") {
@@ -56,17 +62,27 @@ impl Recap {
         } else if line.starts_with("changed: [") {
             self.changed.push(self.task.clone());
         } else if line.starts_with("fatal: [") || line.starts_with("failed: [") {
+            self.has_continued = false;
             self.failures
                 .push(format!("TASK [{}]: {}", self.task, shorten_line(line)));
         } else if line == "...ignoring" {
             self.failures.pop();
         } else if self.in_recap {
-            if let Some(count) = changed_of(line) {
+            self.has_failed_host |= is_failed_host(line);
+            if let Some(count) = read_count(line, "changed=") {
                 *self.count.get_or_insert(0) += count;
             }
         } else if self.in_error && !line.is_empty() && self.failures.len() < LINES_OF_ERROR {
             self.failures.push(shorten_line(line));
         }
+    }
+
+    /// Whether the output alone proves that the run has failed.
+    pub fn shows_failure(&self) -> bool {
+        let has_ended_in_error = self.in_error
+            && !self.in_recap
+            && self.failures.iter().any(|line| line.starts_with("ERROR!"));
+        has_ended_in_error || (self.has_failed_host && !self.has_continued)
     }
 
     /// Whether a play named `group`, which the inventory lacks.
@@ -113,19 +129,27 @@ impl Recap {
             return error.hint("Install sshpass on the workstation, or use a key.");
         }
         match code {
+            0 => error.hint("The output shows a failure. Does a wrapper hide the exit code?"),
             127 => error.hint("Exit code 127: a command was not found."),
             _ => error,
         }
     }
 }
 
-/// The number of changes in a line of the recap: `db : ok=2 changed=1 unreachable=0 failed=0`.
-fn changed_of(line: &str) -> Option<u64> {
+/// Before Ansible 2.8, which added `rescued`, a rescued task counts as failed.
+fn is_failed_host(line: &str) -> bool {
+    let has_any = |key| read_count(line, key).is_some_and(|count| count > 0);
+    (has_any("failed=") && line.contains(" rescued="))
+        || (has_any("unreachable=") && !has_any("ok="))
+}
+
+/// The number after `key` in a line of the recap: `db : ok=2 changed=1 unreachable=0 failed=0`.
+fn read_count(line: &str, key: &str) -> Option<u64> {
     if !line.contains(" ok=") {
         return None;
     }
     let mut words = line.split_whitespace();
-    words.find_map(|word| word.strip_prefix("changed=")?.parse().ok())
+    words.find_map(|word| word.strip_prefix(key)?.parse().ok())
 }
 
 #[cfg(test)]
@@ -160,6 +184,26 @@ web                        : ok=1    changed=0    unreachable=0    failed=0    s
     fn changed_tasks_are_named() {
         let names = vec!["web : page".to_string(), "restart [it]".to_string()];
         assert_eq!(seen(CHANGED).changes(), Changes::Changed(names));
+    }
+
+    #[test]
+    fn a_failure_is_seen_without_the_exit_code() {
+        for (after_failure, expected) in [
+            ("PLAY RECAP **\ndb : ok=1 failed=1 rescued=0", true),
+            ("PLAY RECAP **\ndb : ok=0 unreachable=1 failed=0", true),
+            ("ERROR! no such handler", true),
+            ("PLAY RECAP **\ndb : ok=2 failed=0 rescued=1", false),
+            ("PLAY RECAP **\ndb : ok=2 failed=1", false),
+            (
+                "PLAY [next] **\nPLAY RECAP **\ndb : ok=2 failed=1 rescued=0",
+                false,
+            ),
+        ] {
+            let recap = seen(&format!(
+                "PLAY [all] **\nfatal: [db]: FAILED!\n{after_failure}"
+            ));
+            assert_eq!(recap.shows_failure(), expected, "{after_failure}");
+        }
     }
 
     #[test]

@@ -14,6 +14,8 @@ pub struct Seen {
     resource: Option<String>,
     changed: Vec<String>,
     updated: Option<u64>,
+    /// The closing line of a run that has failed. A wrapper may hide its exit code.
+    pub failure: Option<String>,
 }
 
 impl Seen {
@@ -48,6 +50,13 @@ impl Seen {
             }
         } else if let Some(updated) = count(line) {
             self.updated = Some(updated);
+            self.failure = None;
+        } else if line.contains(" resources updated")
+            && ["Client failed. ", "Phase failed. "]
+                .iter()
+                .any(|words| line.contains(words))
+        {
+            self.failure = Some(line.into());
         }
     }
 }
@@ -86,6 +95,15 @@ mod tests {
         let mut seen = Seen::default();
         text.lines().for_each(|line| seen.read(line));
         seen.changes()
+    }
+
+    #[test]
+    fn a_failure_counts_until_a_later_run_is_complete() {
+        let mut seen = Seen::default();
+        seen.read("Infra Phase failed. 2 resources updated in 3 seconds");
+        assert!(seen.failure.is_some());
+        seen.read("Infra Phase complete, 0/3 resources updated in 1 seconds");
+        assert_eq!(seen.failure, None);
     }
 
     #[test]

@@ -187,7 +187,13 @@ impl Run<'_> {
             if !status.success() {
                 return Err(failed(&program, key, status));
             }
-            last = watch.seen().changes();
+            let seen = watch.seen();
+            if let Some(line) = seen.failure {
+                return Err(Error::action(format!(
+                    "{program}: exit code 0, but it printed: {line}"
+                )));
+            }
+            last = seen.changes();
             all = changes::sum(all, last.clone());
         }
         if settings.enforce_idempotency {

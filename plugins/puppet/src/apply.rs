@@ -174,8 +174,13 @@ fn apply(config: &Config, files: &Files, root: &str) -> String {
 /// in kitchen-puppet; that resources failed is success there as well, here only where the key is
 /// `false`.
 fn outcome(config: &Config, log: Log, status: ExitStatus) -> Result<Changes> {
-    let code = status.0;
     let detailed = config.puppet_apply_command.is_none() && !config.puppet_noop;
+    // A wrapper may hide the exit code. After a command of the user, the last lines may be another run's.
+    let code = if status.success() && detailed && config.custom_post_apply_command.is_none() {
+        log.implied_code
+    } else {
+        status.0
+    };
     let passed = match (code, config.puppet_detailed_exitcodes) {
         (0, _) => true,
         (code, _) if config.puppet_whitelist_exit_code.0.contains(&code) => true,
@@ -201,6 +206,28 @@ mod tests {
         let config: Config = serde_json::from_value(values).unwrap();
         outcome(&config, Log::default(), ExitStatus(code))
             .map_err(|error| error.exit_code.unwrap_or_default())
+    }
+
+    #[test]
+    fn the_log_decides_if_a_wrapper_exits_with_0() {
+        let outcome_after = |line: &str| {
+            let mut log = Log::default();
+            log.see(line);
+            outcome(
+                &serde_json::from_value(json!({})).unwrap(),
+                log,
+                ExitStatus(0),
+            )
+        };
+        let changed = outcome_after("Notice: /Stage[main]/Main/File[/a]/ensure: created");
+        assert!(matches!(changed, Ok(Changes::Changed(_))));
+        let unchanged = outcome_after("Notice: /Stage[main]/Main/Tidy[/a]: Tidying 0 files");
+        assert_eq!(unchanged.unwrap(), Changes::Unchanged);
+        outcome_after(
+            "Error: /Stage[main]/Main/Exec[a]/returns: change from 'notrun' to ['0'] failed",
+        )
+        .unwrap_err();
+        outcome_after("Error: Evaluation Error: Unknown function: 'a' on node db").unwrap_err();
     }
 
     #[test]

@@ -11,11 +11,17 @@ const ERRORS: usize = 10;
 pub struct Log {
     changed: Vec<String>,
     errors: Vec<String>,
+    /// The detailed exit code that the lines of the last run imply.
+    pub implied_code: i32,
 }
 
 impl Log {
     /// Takes a line without colours.
     pub fn see(&mut self, line: &str) {
+        if line.starts_with("Notice: Compiled catalog") {
+            self.implied_code = 0;
+        }
+        self.implied_code |= imply_code(line);
         if let Some(event) = line
             .strip_prefix("Notice: ")
             .filter(|it| it.starts_with("/Stage["))
@@ -53,6 +59,31 @@ impl Log {
             127 => error.hint("Exit code 127: a command was not found."),
             _ => error,
         }
+    }
+}
+
+/// The bit of the detailed exit code that `line` proves. Other notices and errors also occur with 0.
+fn imply_code(line: &str) -> i32 {
+    const FAILED_RUN: i32 = 1;
+    const CHANGED_RESOURCE: i32 = 2;
+    const FAILED_RESOURCE: i32 = 4;
+    let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| line.contains(phrase));
+    let is_change = has_any(&[
+        "/ensure: ",
+        " changed ",
+        ": defined ",
+        ": executed successfully",
+    ]) && !has_any(&["(noop)", "audit change"]);
+    if line.starts_with("Notice: /Stage[") && is_change {
+        CHANGED_RESOURCE
+    } else if line.starts_with("Error: /Stage[")
+        && has_any(&[": change from ", ": Could not evaluate"])
+    {
+        FAILED_RESOURCE
+    } else if line.starts_with("Error: ") && has_any(&[" on node ", "Failed to apply catalog"]) {
+        FAILED_RUN
+    } else {
+        0
     }
 }
 

@@ -136,7 +136,8 @@ impl Vagrant<'_> {
         let found = reader.into_found();
         let what = format!("vagrant {}", arguments.first().unwrap_or(&""));
         match status {
-            Ok(status) if status.success() => Ok(found),
+            // The exit code may be that of a wrapper.
+            Ok(status) if status.success() && found.error.is_none() => Ok(found),
             Ok(status) => Err((errors::failure(&what, status, &found), found)),
             Err(error) => Err((errors::not_started(program, error), found)),
         }
@@ -226,6 +227,24 @@ mod tests {
         assert_eq!(command.get_args().collect::<Vec<_>>(), ["exec", "vagrant"]);
         let mut variables = command.get_envs();
         assert!(variables.any(|(name, value)| name == "RUBYOPT" && value.is_none()));
+    }
+
+    #[tokio::test]
+    async fn an_error_counts_although_a_wrapper_exits_with_0() {
+        let root = tempfile::tempdir().unwrap();
+        let script = "echo 1,,error-exit,Vagrant::Errors::VBoxManageError,the disk is busy";
+        std::fs::write(root.path().join("wrapper"), script).unwrap();
+        let vagrant = Vagrant {
+            cx: &crate::for_tests::cx(Section::default()),
+            settings: &Settings {
+                vagrant_binary: Some("sh wrapper".into()),
+                ..Settings::default()
+            },
+            root: root.path(),
+            file: None,
+        };
+        let error = vagrant.run(&["destroy"]).await.unwrap_err();
+        assert!(error.message.contains("the disk is busy"), "{error}");
     }
 
     #[tokio::test]

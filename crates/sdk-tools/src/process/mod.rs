@@ -310,6 +310,22 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_spawned_wrapper_ends_with_its_program() {
+        use tokio::io::AsyncReadExt;
+        let mut command = sh("sleep 600 & echo; wait");
+        command.stdout(Stdio::piped());
+        let (mut child, bond) = spawn(command).unwrap();
+        let mut output = child.stdout.take().unwrap();
+        output.read_u8().await.unwrap();
+        drop((child, bond));
+        let closed = tokio::time::timeout(Duration::from_secs(60), output.read_u8()).await;
+        assert_eq!(
+            closed.unwrap().unwrap_err().kind(),
+            io::ErrorKind::UnexpectedEof
+        );
+    }
+
+    #[tokio::test]
     async fn a_command_is_captured() {
         let mut command = Command::new("sh");
         command.args(["-c", "printf 'a\nb'"]);

@@ -30,6 +30,16 @@ pub struct Bond {
     /// Has the directory that `KITCHEN_TMP` names.
     _held: Option<Arc<Held>>,
     _call: Option<Call>,
+    /// The process group that ends with this. The child may be only a wrapper of the real program.
+    group: Option<u32>,
+}
+
+impl Drop for Bond {
+    fn drop(&mut self) {
+        if let Some(id) = self.group {
+            os::kill(id, Ends::Group);
+        }
+    }
 }
 
 /// Sets `PATH` and `KITCHEN_TMP`, and starts `command` with `start`.
@@ -48,6 +58,7 @@ fn bind<C>(
         _guarded: guarded,
         _held: held,
         _call: call,
+        group: None,
     };
     Ok((child, bond))
 }
@@ -71,7 +82,12 @@ pub fn start(command: Command, ends: Ends) -> io::Result<Started> {
 /// As [`run`](super::run) starts one, for a process that is talked to while it runs: in a process
 /// group of its own, killed with the child when that is dropped. Keep the bond as long as the child.
 pub fn spawn(command: Command) -> io::Result<(Child, Bond)> {
-    bind(command, os::spawn)
+    let (child, mut bond) = bind(command, os::spawn)?;
+    // On Windows, the job of the child does this.
+    if !os::IS_WINDOWS {
+        bond.group = child.id();
+    }
+    Ok((child, bond))
 }
 
 /// Gives `command` the [`path`], unless it has a `PATH` of its own.
@@ -85,7 +101,7 @@ pub(crate) fn led(command: &mut Command) {
     apply_path_prefix(command);
 }
 
-/// The variable of a command with a directory that comes first in its `PATH`. Unlike `PATH` itself, it
+/// The variable of a command with the directories that come first in its `PATH`. Unlike `PATH` itself, it
 /// does no harm if a plugin passes it on to a machine.
 #[doc(hidden)]
 pub const PATH_PREFIX: &str = "KITCHEN_PATH_PREFIX";
@@ -101,7 +117,7 @@ fn apply_path_prefix(command: &mut Command) {
     let rest = read("PATH")
         .or_else(|| std::env::var_os("PATH"))
         .unwrap_or_default();
-    let directories = std::iter::once(prefix.into()).chain(std::env::split_paths(&rest));
+    let directories = std::env::split_paths(&prefix).chain(std::env::split_paths(&rest));
     if let Ok(path) = std::env::join_paths(directories) {
         command.env("PATH", path).env_remove(PATH_PREFIX);
     }

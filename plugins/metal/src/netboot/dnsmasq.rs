@@ -12,7 +12,7 @@ use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tasks;
 use banquet_sdk_tools::{files, private, tool};
 use if_addrs::Ifv4Addr;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStderr, Command};
 use tokio::time::{Instant, sleep, timeout};
@@ -163,8 +163,9 @@ impl Dnsmasq {
             .child
             .id()
             .and_then(|it| Pid::from_raw(it.try_into().ok()?));
+        // The child may be a wrapper, which would not pass the signal on.
         id.map_or(Ok(()), |it| {
-            kill_process(it, Signal::HUP).map_err(|it| std::io::Error::from(it).into())
+            kill_process_group(it, Signal::HUP).map_err(|it| std::io::Error::from(it).into())
         })
     }
 

@@ -175,15 +175,21 @@ impl Loop<'_> {
             return Ok(());
         };
         let mut command = process::shell(&[], line);
-        let running = command
+        command
             .env("KITCHEN_VERDICT", verdict)
             .stdin(Stdio::null())
-            .kill_on_drop(true)
-            .status();
-        match tokio::time::timeout(EXEC_WITHIN, running).await {
-            Ok(Ok(status)) if status.success() => Ok(()),
-            _ => say("the command of `--exec` did not succeed"),
+            .kill_on_drop(true);
+        if let Ok(mut child) = command.spawn() {
+            match tokio::time::timeout(EXEC_WITHIN, child.wait()).await {
+                Ok(Ok(status)) if status.success() => return Ok(()),
+                _ => {
+                    if let Some(id) = child.id() {
+                        process::kill(id, process::Ends::Family);
+                    }
+                }
+            }
         }
+        say("the command of `--exec` did not succeed")
     }
 
     async fn shell(&mut self) -> Result<(), CliError> {

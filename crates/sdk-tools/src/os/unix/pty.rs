@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::{FdFlags, fcntl_setfd};
-use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process, setsid};
+use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process_group, setsid};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{
     OptionalActions, Termios, isatty, tcgetattr, tcgetwinsize, tcsetattr, tcsetwinsize,
@@ -321,7 +321,8 @@ fn retry<T>(mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
 /// Ends a shell whose terminal is gone.
 fn hang_up(child: &mut Child, mut events: &UnixStream) -> io::Result<()> {
     if let Some(process) = Pid::from_raw(child.id().cast_signed()) {
-        let _ = kill_process(process, Signal::HUP);
+        // The child leads a session, and may be a wrapper of the real client.
+        let _ = kill_process_group(process, Signal::HUP);
     }
     events.set_read_timeout(Some(PATIENCE))?;
     let deadline = Instant::now() + PATIENCE;
@@ -333,6 +334,7 @@ fn hang_up(child: &mut Child, mut events: &UnixStream) -> io::Result<()> {
             Err(_) => break,
         }
     }
+    crate::process::kill_group(child.id());
     child.kill()?;
     child.wait().map(drop)
 }
