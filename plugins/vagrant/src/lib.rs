@@ -9,6 +9,7 @@
 //! provider docker needs. `up` brings machines up, `down` removes them, `driver` is the front door.
 
 mod addressing;
+mod arithmetic;
 mod command;
 mod customize;
 mod docker;

@@ -45,6 +45,13 @@ async fn plugins_of_vagrant_and_the_switch_of_hyperv_are_configured() {
 }
 
 #[tokio::test]
+async fn the_size_of_a_disk_may_be_a_product() {
+    let disk = json!({"filename": "data.vmdk", "size": "10 * 1024"});
+    let text = vagrantfile(&json!({"customize": {"createhd": disk}})).await;
+    assert!(text.contains("\"--size\", 10240]"), "{text}");
+}
+
+#[tokio::test]
 async fn a_box_that_another_vagrant_downloads_is_waited_for() {
     let (project, vagrant) = (Project::new(), StandIn::new());
     vagrant.write("downloading", "");
