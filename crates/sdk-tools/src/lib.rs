@@ -4,6 +4,8 @@
 #![warn(missing_docs)]
 
 pub mod addresses;
+#[doc(hidden)]
+pub mod busser;
 pub mod cases;
 pub mod cleanup;
 #[cfg(feature = "cloud")]

@@ -7,9 +7,9 @@ use banquet_sdk::lenient::Text;
 use banquet_sdk::{Connection, Context, Error, ErrorKind, ExitStatus, Finding, Result};
 use shell_words::quote;
 
-use crate::cases;
 use crate::script::{CleanFiles, Host};
 use crate::tool::{Base, Guest, Watch, text_variables};
+use crate::{busser, cases};
 
 /// Directory of the machine for tests and reports (`root_path`).
 pub const ROOT: &str = "/tmp/verifier";
@@ -55,12 +55,32 @@ impl<'a> Bench<'a> {
     /// what `helpers/TOOL` beside the suites' tests has into the tool's directory there, and what
     /// `uploads` names where that says.
     pub async fn send(&self, tool: &str, paths: &[PathBuf]) -> Result<()> {
-        let suites = self.suites();
-        let clean = format!("as_root rm -rf {0} && mkdir -p {0}", quote(&suites));
-        self.0.must(&format!("prepare {suites}"), &clean).await?;
-        let helpers = self.0.cx.test_dir.join("helpers").join(tool);
+        let helpers = self.0.cx.test_dir.join(busser::HELPERS).join(tool);
         let helpers = Vec::from_iter(helpers.is_dir().then_some(helpers));
-        let files = CleanFiles::new(self.0.cx, &[&helpers[..], paths].concat(), None)?;
+        // The files of Busser's other tools must stay.
+        let cleared = if busser::sends_files(self.0.cx) {
+            format!("{}/{tool}", self.suites())
+        } else {
+            self.suites()
+        };
+        self.upload(&cleared, &helpers, paths).await
+    }
+
+    /// Replaces all of [`Bench::suites`] by `paths`, and sends the `uploads`.
+    #[doc(hidden)]
+    pub async fn send_all(&self, paths: &[PathBuf]) -> Result<()> {
+        self.upload(&self.suites(), &[], paths).await
+    }
+
+    async fn upload(&self, cleared: &str, helpers: &[PathBuf], paths: &[PathBuf]) -> Result<()> {
+        let suites = self.suites();
+        let clean = format!(
+            "as_root rm -rf {} && mkdir -p {}",
+            quote(cleared),
+            quote(&suites)
+        );
+        self.0.must(&format!("prepare {suites}"), &clean).await?;
+        let files = CleanFiles::new(self.0.cx, &[helpers, paths].concat(), None)?;
         let files = files.paths();
         let (helpers, tests) = files.split_at(helpers.len());
         if !helpers.is_empty() {

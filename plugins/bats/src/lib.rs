@@ -8,7 +8,7 @@ use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, PluginInfo, Result, State, TestCase, Tests, async_trait};
 use banquet_sdk_tools::lookup::{files_in, named, tests_in};
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
-use banquet_sdk_tools::{cases, impl_verifier};
+use banquet_sdk_tools::{busser, cases, impl_verifier};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
@@ -45,6 +45,11 @@ impl Config {
         let mut roots = named(&cx.root, &self.tests.0)?;
         if roots.is_empty() {
             roots.push(cx.tests().join(BATS));
+            if busser::sends_files(cx) {
+                let files = busser::merge_files(cx, BATS)?.into_keys();
+                let tests = files.filter(|path| is_test_of_busser(cx, path));
+                return Ok((roots, tests.map(|path| format!("{BATS}/{path}")).collect()));
+            }
         }
         let mut names = Vec::new();
         for (index, root) in roots.iter().enumerate() {
@@ -75,6 +80,18 @@ fn is_test(path: &str) -> bool {
     path.ends_with(".bats")
 }
 
+/// busser-bats gives BATS the directory, and BATS does not look into those below it.
+fn is_test_of_busser(cx: &Context, path: &str) -> bool {
+    is_test(path) && !(busser::is_imitated(cx) && path.contains('/'))
+}
+
+async fn name_tests_of_helpers(cx: &Context) -> Result<()> {
+    let shared = files_in(&cx.test_dir.join(busser::HELPERS).join(BATS), is_test)?;
+    let reason = "warning: only the verifier busser runs the tests among the helpers";
+    busser::name_left_out(cx, reason, &shared).await;
+    Ok(())
+}
+
 /// The example of a plugin in CONTRIBUTING.md is a test of this crate.
 #[cfg(doctest)]
 #[doc = include_str!("../../../CONTRIBUTING.md")]
@@ -96,6 +113,9 @@ impl ToolVerifier for Bats {
 
     fn find_tests(&self, cx: &Context) -> Result<Tests> {
         match cx.config::<Config>()?.tests.0[..] {
+            [] if busser::sends_files(cx) => {
+                busser::find_tests(cx, BATS, "*.bats", |path| is_test_of_busser(cx, path))
+            }
             [] => tests_in(cx.tests().join(BATS), "*.bats", is_test),
             _ => Ok(Tests::Settings),
         }
@@ -126,8 +146,22 @@ impl ToolVerifier for Bats {
 
     async fn run(&self, run: Verification<'_, Config>, _: &State) -> Result<Vec<TestCase>> {
         let (roots, tests) = run.config.tests(run.cx)?;
-        run.bench.send(BATS, &roots).await?;
-        let code = code(&run.bench.suites(), run.config, &tests);
+        if !run.config.tests.0.is_empty() {
+            run.bench.send(BATS, &roots).await?;
+        } else if !busser::sends_files(run.cx) {
+            name_tests_of_helpers(run.cx).await?;
+            run.bench.send(BATS, &roots).await?;
+        }
+        let suites = run.bench.suites();
+        let code = if busser::is_imitated(run.cx) {
+            let paths: Vec<String> = tests
+                .iter()
+                .map(|test| format!("{suites}/{test}"))
+                .collect();
+            code(".", run.config, &paths)
+        } else {
+            code(&suites, run.config, &tests)
+        };
         let (status, text) = run.bench.run_and_keep(&code).await?;
         let results = cases::tap(&text).map_err(|error| match status.0 {
             0 => error,
@@ -138,14 +172,14 @@ impl ToolVerifier for Bats {
     }
 }
 
-/// Shell code that runs the tests in directory `suites`. Times are asked for where this BATS knows
+/// Shell code that runs the tests in `directory`. Times are asked for where this BATS knows
 /// of them (1.2).
-fn code(suites: &str, config: &Config, tests: &[String]) -> String {
+fn code(directory: &str, config: &Config, tests: &[String]) -> String {
     let program = quote(config.program());
     format!(
         "cd {} || exit\ncase $({program} --help 2>&1) in *--timing*) timing=--timing ;; *) timing= ;; esac\n\
          as_root {program} --tap $timing {} {}",
-        quote(suites),
+        quote(directory),
         config.extra_flags.as_deref().unwrap_or_default(),
         shell_words::join(tests)
     )

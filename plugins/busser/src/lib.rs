@@ -4,6 +4,7 @@
 
 mod bash;
 mod provisioning;
+mod suites;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,14 +12,14 @@ use std::sync::Arc;
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{
-    CaseStatus, Connection, Context, Error, Finding, PluginInfo, Result, State, TestCase, Tests,
-    Verifier, async_trait,
+    CaseStatus, Connection, Context, Error, Finding, PluginInfo, Result, Shell, State, TestCase,
+    Tests, Verifier, async_trait,
 };
 use banquet_sdk_tools::lookup::is_visible;
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::skeleton::verifier_info;
 use banquet_sdk_tools::tool::{file_name, list_directory};
-use banquet_sdk_tools::{cases, settings};
+use banquet_sdk_tools::{busser, cases, settings};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -111,7 +112,7 @@ impl Busser {
     fn tools(&self, cx: &Context) -> Result<Vec<(&'static str, &Tool)>> {
         let tests = cx.tests();
         let mut found = Vec::new();
-        for name in directories(&tests) {
+        for name in directories(cx) {
             let Some((name, tool)) = self.tools.get_key_value(name.as_str()) else {
                 if provisioning::owns(cx, &name) {
                     continue;
@@ -136,14 +137,22 @@ impl Default for Busser {
     }
 }
 
-/// The directories in `tests` with something in them, sorted (verifier/busser.rb,
+/// The directories of the tests with something in them or in their helpers, sorted (verifier/busser.rb,
 /// `local_suite_files`). Names that begin with a dot count for nothing.
-fn directories(tests: &Path) -> Vec<String> {
+fn directories(cx: &Context) -> Vec<String> {
     let visible = |directory: &Path| {
         let paths = list_directory(directory).unwrap_or_default().into_iter();
         paths.filter(|path| path.file_name().is_some_and(is_visible))
     };
-    let filled = visible(tests).filter(|path| visible(path).next().is_some());
+    let has_helpers = |name: &str| {
+        suites::TOOLS.contains(&name)
+            && visible(&cx.test_dir.join(busser::HELPERS).join(name))
+                .next()
+                .is_some()
+    };
+    let filled = visible(&cx.tests()).filter(|path| {
+        visible(path).next().is_some() || (path.is_dir() && has_helpers(&file_name(path)))
+    });
     filled.map(|path| file_name(&path)).collect()
 }
 
@@ -155,7 +164,21 @@ fn inner(cx: &Context, tool: &Tool) -> Context {
     section.values.extend(tool.settings.clone());
     let mut inner = cx.clone();
     inner.section = Arc::new(section);
+    if sends_files(cx)
+        && let Ok(base) = base(cx)
+    {
+        inner
+            .environment
+            .insert(busser::ROOT_VARIABLE, base.root_path.as_str());
+    }
     inner
+}
+
+fn sends_files(cx: &Context) -> bool {
+    cx.shell() == Shell::Posix
+        && directories(cx)
+            .iter()
+            .any(|name| suites::TOOLS.contains(&name.as_str()))
 }
 
 fn installs(cx: &Context) -> bool {
@@ -241,10 +264,19 @@ impl Verifier for Busser {
             ))
             .await;
         }
+        suites::name_idle_tests(cx, self.tests(cx)?.files()).await?;
+        if sends_files(cx) {
+            let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
+            suites::send(cx, connection, &names).await?;
+        }
         let mut all = Vec::new();
         for (name, tool) in tools {
             cx.note(format!("running the tests in {name}")).await;
             let inner = inner(cx, tool);
+            if let Some(failed) = suites::prepare(&inner, connection, name).await? {
+                all.push(failed);
+                continue;
+            }
             let results = tool.verifier.verify(&inner, connection, state).await?;
             if results.is_empty() {
                 // The tests of the other directories must not hide that this one has none.

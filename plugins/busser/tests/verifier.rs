@@ -78,7 +78,7 @@ async fn each_directory_is_run_by_its_tool_in_the_order_of_their_names() {
         .file(&format!("{TESTS}/tool/anything"), "")
         .file(
             &format!("{TESTS}/bash/b_spec.bash"),
-            "[[ $0 == b_spec.bash ]]\n",
+            "[[ $0 == $BUSSER_ROOT/suites/bash/b_spec.bash ]]\n",
         )
         .file(
             &format!("{TESTS}/bash/a_test.sh"),
@@ -131,4 +131,58 @@ async fn a_directory_that_nothing_runs_is_reported_before_anything_runs() {
     );
     assert!(error.message.ends_with("web/cucumber"), "{error}");
     assert!(error.hints[0].ends_with("bash, tool."), "{:?}", error.hints);
+}
+
+const HELPERS: &str = "test/integration/helpers";
+
+#[tokio::test]
+async fn helpers_run_unless_the_suite_replaces_them() {
+    let bench = bench()
+        .file(&format!("{HELPERS}/bash/a_spec.sh"), "exit 1\n")
+        .file(&format!("{HELPERS}/bash/b_test.sh"), "exit 1\n")
+        .file(&format!("{HELPERS}/shared/facts"), "port=80\n")
+        .file(
+            &format!("{TESTS}/bash/b_test.sh"),
+            "#!/bin/sh -e\n. \"$BUSSER_ROOT/suites/shared/facts\"\n[[ $port == $PORT ]]\n",
+        );
+    let cases = bench
+        .verify(json!({"env_vars": {"PORT": 80}}))
+        .await
+        .unwrap();
+    assert_eq!(results(&cases), ["+ b_test.sh", "- a_spec.sh"]);
+}
+
+#[tokio::test]
+async fn files_that_are_left_out_are_named() {
+    let bench = bench()
+        .file(&format!("{HELPERS}/bats/a.bats"), "")
+        .file(&format!("{HELPERS}/loose"), "")
+        .file(&format!("{TESTS}/bash/.env"), "")
+        .file(&format!("{TESTS}/bash/.gitkeep"), "")
+        .file(&format!("{TESTS}/bash/deeper/b_test.sh"), "exit 1\n")
+        .file(
+            &format!("{TESTS}/bash/a_test.sh"),
+            "test ! -e \"${0%/*}/.env\"\n",
+        );
+    assert_eq!(
+        results(&bench.verify(json!({})).await.unwrap()),
+        ["+ a_test.sh"]
+    );
+    let said = bench.said();
+    for line in [
+        format!("for them there: {HELPERS}/bats/a.bats, {TESTS}/bash/deeper/b_test.sh\n"),
+        format!("not sent, by the rules of Busser: {HELPERS}/loose, {TESTS}/bash/.env\n"),
+    ] {
+        assert!(said.contains(&line), "{said}");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_preparation_replaces_the_tests_of_its_tool() {
+    let bench = bench()
+        .file(&format!("{TESTS}/bash/prepare.sh"), "exit 4\n")
+        .file(&format!("{TESTS}/bash/a_test.sh"), "");
+    let cases = bench.verify(json!({})).await.unwrap();
+    assert_eq!(results(&cases), ["- bash/prepare.sh"]);
+    assert!(cases[0].broken);
 }

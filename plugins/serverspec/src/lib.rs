@@ -13,10 +13,10 @@ use banquet_sdk::{
     Alternative, Context, Finding, LocalPath, Placement, PluginInfo, Result, State, TestCase,
     Tests, async_trait,
 };
-use banquet_sdk_tools::impl_verifier;
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::tool::{self, Base};
+use banquet_sdk_tools::{busser, impl_verifier};
 
 pub use awspec::Awspec;
 pub use config::Config;
@@ -78,10 +78,14 @@ impl ToolVerifier for Serverspec {
 
     fn find_tests(&self, cx: &Context) -> Result<Tests> {
         let config = Config::of(cx)?;
-        if config.custom().is_none() && config.own_tests() {
-            config::own(cx.tests().join(self.directory))
-        } else {
+        if config.custom().is_some() || !config.own_tests() {
             Ok(Tests::Settings)
+        } else if config.remote_exec && busser::sends_files(cx) {
+            busser::find_tests(cx, self.directory, "*_spec.rb", |path| {
+                path.ends_with("_spec.rb")
+            })
+        } else {
+            config::own(cx.tests().join(self.directory))
         }
     }
 

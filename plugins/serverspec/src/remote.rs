@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Error, Result, TestCase};
-use banquet_sdk_tools::login;
 use banquet_sdk_tools::skeleton::Verification;
 use banquet_sdk_tools::tool::file_name;
+use banquet_sdk_tools::{busser, login};
 use shell_words::quote;
 
 use crate::config::{Config, spec_opts};
@@ -28,6 +28,7 @@ pub(crate) async fn install_gems(run: &Verification<'_, Config>, gemfile: &str) 
 /// Runs the tests, after sending those of `directory` if they are wanted.
 pub(crate) async fn run(run: Verification<'_, Config>, directory: &Path) -> Result<Vec<TestCase>> {
     let as_root = as_root(&run);
+    let start = choose_start(&run, directory);
     let (mut bench, config) = (run.bench, run.config);
     let report = bench.report_path("serverspec.json");
     let work = if let Some(command) = config.custom() {
@@ -35,7 +36,9 @@ pub(crate) async fn run(run: Verification<'_, Config>, directory: &Path) -> Resu
         command.to_owned()
     } else if config.own_tests() {
         let name = file_name(directory);
-        bench.send(&name, &[directory.to_owned()]).await?;
+        if !busser::sends_files(run.cx) {
+            bench.send(&name, &[directory.to_owned()]).await?;
+        }
         let remote = format!("{}/{name}", bench.suites());
         let patterns = [format!("{remote}/**/*_spec.rb")];
         let line = config.command(&remote, &patterns, &report, shell_words::quote);
@@ -50,8 +53,19 @@ pub(crate) async fn run(run: Verification<'_, Config>, directory: &Path) -> Resu
         );
         format!("{as_root} {line}")
     };
-    let status = bench.run(&code(config, &work, &report)).await?;
+    let status = bench.run(&code(config, start, &work, &report)).await?;
     results(config, status, bench.report(&report).await)
+}
+
+/// The directory in which RSpec starts. busser-serverspec stays in that of the login.
+fn choose_start<'a>(run: &Verification<'a, Config>, tests: &Path) -> &'a str {
+    let is_configured =
+        run.config.custom().is_some() || run.cx.section.values.contains_key("default_path");
+    if busser::is_imitated(run.cx) && tests.ends_with("serverspec") && !is_configured {
+        "."
+    } else {
+        &run.config.default_path
+    }
 }
 
 /// The words before `rspec`. The default of kitchen-verifier-serverspec is `sudo -E -H`, which gives
@@ -66,7 +80,8 @@ fn as_root(run: &Verification<'_, Config>) -> &'static str {
 }
 
 /// Shell code around `work`: its directory before, the report readable after.
-fn code(config: &Config, work: &str, report: &str) -> String {
+fn code(config: &Config, start: &str, work: &str, report: &str) -> String {
+    let start = quote(start);
     let path = quote(&config.default_path);
     let report = quote(report);
     let before = config
@@ -79,7 +94,7 @@ fn code(config: &Config, work: &str, report: &str) -> String {
         ":".into()
     };
     format!(
-        "{before}\nas_root rm -f {report}\nmkdir -p {path} \"$(dirname {report})\" && cd {path} || exit\n\
+        "{before}\nas_root rm -f {report}\nmkdir -p {path} \"$(dirname {report})\" && cd {start} || exit\n\
          {work}\ncode=$?\n[ ! -e {report} ] || as_root chmod a+r {report}\ncd /\n{after}\nexit $code"
     )
 }

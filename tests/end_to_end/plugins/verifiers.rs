@@ -105,6 +105,68 @@ fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
     project.kitchen("doctor").succeeds();
 }
 
+/// The suite `a` has the test `own` and one in a subdirectory, and the helpers have one that fails.
+fn project_with_helpers(settings: &str, own: &str) -> Project {
+    require("sandbox");
+    require("bats");
+    let config = format!(
+        "driver: sandbox\nprovisioner: dummy\nplatforms: [{{name: host}}]\nsuites: [{{name: a}}]\n{settings}\n"
+    );
+    Project::new()
+        .file("kitchen.yml", &config)
+        .file(
+            "test/integration/a/bats/own.bats",
+            &format!("@test own {{\n{own}\n}}\n"),
+        )
+        .file(
+            "test/integration/a/bats/more/deep.bats",
+            "@test deep { true; }\n",
+        )
+        .file(
+            "test/integration/helpers/bats/common.bats",
+            "@test common { false; }\n",
+        )
+        .file("test/integration/helpers/shared/facts.bash", "port=80\n")
+}
+
+#[test]
+#[ignore = "needs bats, sandbox"]
+fn busser_sends_all_helpers_and_runs_their_tests() {
+    project_with_helpers(
+        "",
+        "load ../shared/facts; test -d \"$BUSSER_ROOT/suites/bats\"",
+    )
+    .kitchen("test --destroy=always")
+    .exits(10)
+    .prints_in_order(&[
+        "there: test/integration/a/bats/more/deep.bats",
+        "FAILED: common",
+        "ok: own",
+    ])
+    .prints_no("ok: deep");
+}
+
+#[test]
+#[ignore = "needs bats, sandbox"]
+fn busser_keeps_its_directory_and_deeper_tests_in_a_cluster() {
+    project_with_helpers(
+        "multisuites: [{name: m, steps: [verify a]}]",
+        "test $PWD = /tmp/verifier/suites",
+    )
+    .kitchen("test --destroy=always")
+    .exits(10)
+    .prints_in_order(&["FAILED: common", "ok: deep", "ok: own"]);
+}
+
+#[test]
+#[ignore = "needs bats, sandbox"]
+fn the_verifier_bats_keeps_its_tests_and_directory() {
+    project_with_helpers("verifier: bats", "test $PWD = /tmp/verifier/suites")
+        .kitchen("test")
+        .succeeds()
+        .prints_in_order(&["helpers/bats/common.bats", "ok: deep", "ok: own"]);
+}
+
 #[test]
 #[ignore = "needs docker-tests, testinfra"]
 fn a_cluster_is_checked_over_ssh_by_the_tools_that_people_use() {

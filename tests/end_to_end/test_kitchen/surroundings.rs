@@ -30,6 +30,13 @@ fn our_value(fact: &Fact<'_>) -> String {
         ("serverspec", "install", "user") => "root in root",
         ("serverspec", "install", "path") => PATH_OF_IMAGE,
         ("ansible", "play", "variable") => "$HOME/settings",
+        // BATS comes from the image, and not from a gem.
+        ("busser", "bats", "path") => {
+            return theirs.replace(
+                "/tmp/verifier/vendor/bats/libexec",
+                "/usr/libexec/bats-core",
+            );
+        }
         ("inspec" | "inspec-user", ..) => theirs,
         (_, _, "directory") if theirs == "/" => "/home/kitchen",
         (_, _, "path") if fact.transport == "default" => PATH_OF_IMAGE,
@@ -68,6 +75,10 @@ fn our_value(fact: &Fact<'_>) -> String {
 fn missing_variables<'a>(fact: &Fact<'a>, ours: &str) -> Vec<&'a str> {
     let may_lack = |name: &str| match name {
         "SSH_TTY" => true,
+        // They would hide the gems of the instance.
+        "GEM_CACHE" | "GEM_HOME" | "GEM_PATH" => true,
+        // Only BATS 0.4 has it.
+        "BATS_PREFIX" => true,
         "MAIL" | "SSH_CLIENT" | "SSH_CONNECTION" => {
             fact.transport == "default" && fact.place != "control"
         }
@@ -95,7 +106,9 @@ fn compare(suite: &str, image: &str) {
         let observed = output
             .lines()
             .filter_map(|it| it.trim().strip_prefix("observed: "));
-        let observed: BTreeMap<_, _> = observed.map(key_and_value).collect();
+        let mut observed: BTreeMap<_, _> = observed.map(key_and_value).collect();
+        // busser-serverspec starts its own RSpec, and not the probe on the PATH.
+        observed.retain(|key, _| suite != "busser" || !key.starts_with("rspec "));
         let recorded = project.read(&format!("expected/{recorded}.txt"));
         let (_, section) = recorded.split_once(&format!("[{suite}]\n")).unwrap();
         let lines = Vec::from_iter(section.lines().take_while(|it| !it.starts_with('[')));
@@ -169,4 +182,10 @@ fn inspec() {
 fn serverspec() {
     compare("serverspec", "docker-tests");
     compare("serverspec-command", "docker-tests");
+}
+
+#[test]
+#[ignore = "needs docker-tests, python3"]
+fn busser() {
+    compare("busser", "docker-tests");
 }
