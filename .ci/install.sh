@@ -120,6 +120,10 @@ install_requirement() {
     sshd) install_debian_packages openssh-server ;;
     xmllint) install_debian_packages libxml2-utils ;;
     testinfra) install_testinfra ;;
+    cargo-fuzz)
+        install_debian_packages g++
+        env -u CARGO_TARGET_DIR cargo install --quiet --locked --debug --root "$tools" cargo-fuzz@^0.13
+        ;;
     semver-checks) install_semver_checks ;;
     schemathesis)
         install_python_packages schemathesis 'schemathesis==4.*'

@@ -121,6 +121,19 @@ run_rustdoc() {
     CARGO_PROFILE_DEV_DEBUG=false .ci/readme-commands docs/guides/library.md
 }
 
+run_fuzz() {
+    local target
+    install_suite fuzz
+    stage "fuzz: format and clippy"
+    cp Cargo.lock tests/fuzz
+    cargo fmt --manifest-path tests/fuzz/Cargo.toml --check
+    cargo clippy --quiet --manifest-path tests/fuzz/Cargo.toml -- -D warnings
+    for target in histories steps; do
+        stage "fuzz: $target"
+        tests/fuzz/run "$target" 180
+    done
+}
+
 # Compares with each release that has `stores`. Types gained fields after the older ones.
 run_releases() {
     local stores commit built library status=0
