@@ -20,6 +20,17 @@ pub trait Modules: Send + Sync {
     /// Variables for the instance's verifier.
     fn test_variables(&self, cx: &Context, state: &State) -> Vec<(String, String)>;
 
+    /// Variables for a command on the workstation. `members` are all that have this driver, and `own`
+    /// is the suite to which the command belongs, if any.
+    #[doc(hidden)]
+    fn command_variables(
+        &self,
+        _members: &[(Context, State)],
+        _own: Option<&str>,
+    ) -> Result<Vec<(String, String)>> {
+        Ok(Vec::new())
+    }
+
     /// The kitchen calls this in place of [`Driver::create`](crate::Driver::create), at the same time for
     /// each of `together`. These include `cx`, and may have other drivers.
     async fn create_together(

@@ -15,7 +15,7 @@ use crate::members::{self, creates_machines};
 use crate::provisioner::ProvisionerSettings;
 use crate::settings::{ClientSettings, Module, Settings, examine};
 use crate::variables::{Layer, VariableSettings, Variables};
-use crate::{NAME, secrets};
+use crate::{NAME, local_commands, secrets};
 
 /// Creates resources and machines by applying a module.
 #[derive(Clone, Copy, Debug, Default)]
@@ -98,14 +98,30 @@ impl Driver for TerraformDriver {
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
         let settings: Settings = cx.config()?;
         let command = settings.power_command(power);
-        power_commands::switch(cx, NAME, command, settings.reboot_timeout.0, state, power).await?;
+        let mut command_context = cx.clone();
+        for (name, value) in
+            self.command_variables(&[(cx.clone(), state.clone())], Some(&cx.identity.suite))?
+        {
+            command_context.environment.insert(name, value);
+        }
+        power_commands::switch(
+            &command_context,
+            NAME,
+            command,
+            settings.reboot_timeout.0,
+            state,
+            power,
+        )
+        .await?;
         if power != Power::Start || !settings.refresh_after_start {
             return Ok(());
         }
         let (place, initial) = find_deployment(cx, state)?;
         // A refresh for another member may have begun before this one was on.
         let request = json!(["refresh", cx.identity.suite]).to_string();
-        let work = async |deployment: &mut Deployment<'_>| deployment.refresh().await;
+        let work = async |deployment: &mut Deployment<'_>| {
+            deployment.refresh(Variables::configured(cx)?).await
+        };
         work_on(cx, &place, initial, request, work).await?;
         update_state(cx, &place, state, true)?;
         state.checkpoint()
@@ -175,6 +191,14 @@ impl Modules for TerraformDriver {
         let place = Place::of_instance(cx);
         let record = Record::read(&place).ok().flatten();
         record.map(|it| it.environment(&place)).unwrap_or_default()
+    }
+
+    fn command_variables(
+        &self,
+        members: &[(Context, State)],
+        own: Option<&str>,
+    ) -> Result<Vec<(String, String)>> {
+        local_commands::list_variables(members, own)
     }
 
     async fn create_together(
@@ -285,10 +309,10 @@ async fn run_module(
     action: Action,
 ) -> Result<Changes> {
     let (module, (place, initial)) = (Module::from_context(cx)?, find_deployment(cx, state)?);
-    let variables = Variables {
-        driver: Layer::from_section(&cx.section)?,
-        provisioner: Layer::from_section(settings)?,
-    };
+    let variables = Variables::new(
+        Layer::from_section(&cx.section)?,
+        Layer::from_section(settings)?,
+    );
     let request = json!([action, variables]).to_string();
     let work = async |deployment: &mut Deployment<'_>| {
         deployment.configure(&module).await?;

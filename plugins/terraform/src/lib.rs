@@ -5,6 +5,7 @@
 
 mod deployment;
 mod driver;
+mod local_commands;
 mod members;
 mod provisioner;
 mod secrets;

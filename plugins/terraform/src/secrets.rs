@@ -1,50 +1,54 @@
 //! Finds the secrets that only the module's own files reveal: values in files of variables, and values
 //! of variables that the module declares `sensitive`.
 
-use std::path::{Path, PathBuf};
-
 use banquet_sdk::Context;
-use banquet_sdk_tools::{Secrets, files};
-use serde_json::Value;
+use banquet_sdk_tools::Secrets;
+use serde_json::{Map, Value};
 
+use crate::deployment::place::Place;
+use crate::deployment::record::Record;
 use crate::settings::Module;
-use crate::sources;
-use crate::variables::Variables;
+use crate::variables::{Variables, parse_value};
 
-/// The secrets for the driver's context `cx`. The tool reports the files that cannot be read.
+/// The secrets for the driver's context `cx`, with those of the last apply, which `destroy` uses. The
+/// tool reports the files that cannot be read.
 pub(crate) fn find(cx: &Context) -> Vec<String> {
-    let (Ok(module), Ok(variables)) = (Module::from_context(cx), Variables::configured(cx)) else {
-        return Vec::new();
-    };
-    let directory = module.path(&cx.root);
-    let named = variables.files().map(|it| files::locate(it, &cx.root));
-    let paths: Vec<PathBuf> = named.chain(sources::variable_files(&directory)).collect();
-    let of_files = paths.iter().filter_map(|it| sources::parse(it));
-    let sensitive = list_sensitive_variables(&directory);
     let mut secrets = Vec::new();
-    for values in of_files.chain([variables.values()]) {
-        for value in sensitive.iter().filter_map(|name| values.get(name)) {
-            add_leaves(value, &mut secrets);
-        }
-        Secrets::collect(&Value::Object(values), &mut secrets);
+    if let (Ok(module), Ok(variables)) = (Module::from_context(cx), Variables::configured(cx)) {
+        add_secrets(
+            &variables.with_snapshot(&cx.root, &module.path(&cx.root)),
+            &mut secrets,
+        );
+    }
+    if let Some(Ok(Some(record))) = Place::find(cx).as_ref().map(Record::read) {
+        add_secrets(&record.applied.variables, &mut secrets);
     }
     secrets
 }
 
-fn list_sensitive_variables(directory: &Path) -> Vec<String> {
-    let sources = sources::configuration_files(directory).filter_map(|it| sources::parse(&it));
-    let declared = sources.filter_map(|mut source| match source.remove("variable")? {
-        Value::Object(variables) => Some(variables),
-        _ => None,
+fn add_secrets(variables: &Variables, secrets: &mut Vec<String>) {
+    let parsed = variables.list_sources().into_iter().map(|source| {
+        let assignments = source.assignments.into_iter();
+        assignments
+            .filter_map(|(name, expression)| Some((name, parse_value(&expression)?)))
+            .collect::<Map<_, _>>()
     });
-    let sensitive = declared.flatten().filter(|(_, it)| it["sensitive"] == true);
-    sensitive.map(|(name, _)| name).collect()
+    // The text of a list or map may also be printed as a whole.
+    for values in parsed.chain([variables.values()]) {
+        for (name, value) in &values {
+            if variables.declarations().has_flag(name, "sensitive") {
+                add_leaves(value, secrets);
+            }
+        }
+        Secrets::collect(&Value::Object(values), secrets);
+    }
 }
 
 fn add_leaves(value: &Value, secrets: &mut Vec<String>) {
     match value {
         Value::Object(map) => map.values().for_each(|it| add_leaves(it, secrets)),
         Value::Array(list) => list.iter().for_each(|it| add_leaves(it, secrets)),
+        Value::String(text) if text == "true" || text == "false" => {}
         Value::String(text) => secrets.push(text.clone()),
         Value::Number(number) => secrets.push(number.to_string()),
         Value::Null | Value::Bool(_) => {}
@@ -87,6 +91,7 @@ mod tests {
             .values
             .insert("variables".into(), json!({"pin": 4711}));
         let cx = Context::for_tests(Identity::for_tests(), root.path().into(), section);
-        assert_eq!(find(&cx), ["in-named", "in-auto", "4711"]);
+        let found: std::collections::BTreeSet<String> = find(&cx).into_iter().collect();
+        assert_eq!(json!(found), json!(["4711", "in-auto", "in-named"]));
     }
 }

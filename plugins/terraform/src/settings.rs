@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banquet_sdk::lenient::{Seconds, Text};
+use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Finding, LocalPath, PluginInfo, Power, Result};
 use banquet_sdk_tools::cloud::key::KeyType;
 use banquet_sdk_tools::settings::{check, seconds};
@@ -75,6 +75,8 @@ with_defaults! {
         verify_version: bool = true,
         /// Seconds that an interrupted program has to save its state, before it is killed.
         interrupt_timeout: Seconds = seconds(300),
+        /// Variables for which `destroy` takes the current value, as it does for credentials.
+        renewed_variables: List<String>,
         /// Kind of the key pair whose public half the module gets; default: `ed25519`.
         pub key_type: KeyType,
         /// Commands of the workstation that switch a member, by action: `stop`, `start`, `kill`,
@@ -117,6 +119,8 @@ pub(crate) struct Options {
     pub verify_version: bool,
     pub command_timeout: Duration,
     pub interrupt_timeout: Duration,
+    #[serde(default)]
+    pub renewed_variables: Vec<String>,
 }
 
 impl Module {
@@ -144,6 +148,7 @@ impl Module {
                 verify_version: settings.verify_version,
                 command_timeout: client.command_timeout.unwrap_or(COMMAND_TIMEOUT).0,
                 interrupt_timeout: settings.interrupt_timeout.0,
+                renewed_variables: settings.renewed_variables.0,
             },
         })
     }

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::{file_name, list_directory};
-use serde_json::{Map, Value};
 
 /// Larger files are not read.
 const LARGEST_FILE: u64 = 4 << 20;
@@ -17,27 +16,17 @@ fn list(directory: &Path, fits: fn(&str) -> bool) -> impl Iterator<Item = PathBu
 
 pub(crate) fn configuration_files(directory: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     list(directory, |name| {
-        name.ends_with(".tf") || name.ends_with(".tofu")
+        !name.starts_with('.') && (name.ends_with(".tf") || name.ends_with(".tofu"))
     })
 }
 
-/// The files of variables that the tool reads without being asked.
-pub(crate) fn variable_files(directory: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    list(directory, |name| {
-        name == "terraform.tfvars" || name.ends_with(".auto.tfvars")
-    })
+/// The files of variables that the tool reads without being asked, in its order.
+pub(crate) fn variable_files(directory: &Path) -> Vec<PathBuf> {
+    list(directory, |name| name == "terraform.tfvars")
+        .chain(list(directory, |name| name.ends_with(".auto.tfvars")))
+        .collect()
 }
 
 pub(crate) fn read(path: &Path) -> Option<String> {
     text::read(path, LARGEST_FILE).ok()
-}
-
-/// The content of a file, in the form of the tool's JSON syntax.
-pub(crate) fn parse(path: &Path) -> Option<Map<String, Value>> {
-    let source = read(path)?;
-    if path.extension().is_some_and(|it| it == "json") {
-        serde_json::from_str(&source).ok()
-    } else {
-        hcl::from_str(&source).ok()
-    }
 }

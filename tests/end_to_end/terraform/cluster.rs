@@ -159,6 +159,27 @@ fn hooks_of_all_members_see_their_machines_until_the_destroy() {
 
 #[test]
 #[ignore = "needs providers, docker-links"]
+fn verifiers_and_power_commands_see_the_shared_workspace() {
+    let steps = "
+  - converge node1 node2
+  - {step: verify node1, verifier: {name: shell, remote_exec: false, command: ./sees}}
+  - kill node2
+";
+    let mut cluster = Cluster::new("local", Some(steps));
+    cluster.project = cluster.project.script(
+        "sees",
+        "#!/bin/sh\ntofu -chdir=machines state list | grep network >> seen\n",
+    );
+    cluster.edit("kitchen.yml", "kill: docker", "kill: ./sees && docker");
+    cluster.project.kitchen("test").succeeds();
+    assert_eq!(
+        cluster.project.read("seen"),
+        "docker_network.cluster\n".repeat(2)
+    );
+}
+
+#[test]
+#[ignore = "needs providers, docker-links"]
 fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
     let cluster = Cluster::new("fixed", Some(" [converge node1 node2, destroy node1]"));
     cluster.edit(
@@ -203,9 +224,12 @@ fn gc_spares_a_cluster_and_destroy_finds_it_without_its_files() {
 }
 
 /// Kills the kitchen once in each phase, `delay` milliseconds after the line that begins it.
-fn kill_in_each_phase(test: &str, delay: u64) {
+fn kill_in_each_phase(test: &str, delay: u64, wrapper: Option<&str>) {
     let steps = " [converge node1 node2 node3, destroy node2, create node2, converge node2]";
-    let cluster = Cluster::new(test, Some(steps));
+    let mut cluster = Cluster::new(test, Some(steps));
+    if let Some(script) = wrapper {
+        cluster.project = with_wrapper(cluster.project, script);
+    }
     for line in [
         "Creating <node3",
         "Plan: 4 to add",
@@ -233,17 +257,35 @@ fn kill_in_each_phase(test: &str, delay: u64) {
 #[test]
 #[ignore = "needs providers, docker-links"]
 fn ten_kills_at_the_start_of_phases_leave_nothing() {
-    kill_in_each_phase("first", 0);
+    kill_in_each_phase("first", 0, None);
 }
 
 #[test]
 #[ignore = "needs providers, docker-links"]
 fn ten_kills_during_requests_leave_nothing() {
-    kill_in_each_phase("second", 120);
+    kill_in_each_phase("second", 120, None);
 }
 
 #[test]
 #[ignore = "needs providers, docker-links"]
 fn ten_kills_within_phases_leave_nothing() {
-    kill_in_each_phase("third", 700);
+    kill_in_each_phase("third", 700, None);
+}
+
+#[test]
+#[ignore = "needs providers, docker-links"]
+fn ten_kills_at_the_start_of_phases_leave_nothing_behind_a_wrapper() {
+    kill_in_each_phase("fourth", 0, Some(GITHUB_WRAPPER));
+}
+
+#[test]
+#[ignore = "needs providers, docker-links"]
+fn ten_kills_during_requests_leave_nothing_behind_a_wrapper() {
+    kill_in_each_phase("fifth", 120, Some(GITHUB_WRAPPER));
+}
+
+#[test]
+#[ignore = "needs providers, docker-links"]
+fn ten_kills_within_phases_leave_nothing_behind_a_wrapper() {
+    kill_in_each_phase("sixth", 700, Some(GITHUB_WRAPPER));
 }

@@ -3,10 +3,14 @@
 
 mod bad_input;
 mod cluster;
+mod destroy;
 mod interrupts;
+mod local_commands;
 mod outputs;
+mod variables;
 mod verifier;
 mod workspaces;
+mod wrappers;
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -40,6 +44,24 @@ resource "terraform_data" "second" {
   provisioner "local-exec" { command = "sh second" }
 }
 "#;
+
+/// A stand-in for the wrapper of GitHub's setup actions: it copies the tool's output from a pipe,
+/// handles no signal, and exits with 0 in place of 2.
+const GITHUB_WRAPPER: &str = r#"#!/usr/bin/env perl
+$| = 1;
+open my $tool, "-|", "tofu", @ARGV or die $!;
+print while <$tool>;
+close $tool;
+exit($? == 0 || $? >> 8 == 2 ? 0 : 1);
+"#;
+
+/// Makes `script` the client, under the name that a setup action gives it.
+fn with_wrapper(project: Project, script: &str) -> Project {
+    project.script("bin/terraform", script).file(
+        "home/.kitchen/config.yml",
+        "driver: {client: bin/terraform}\n",
+    )
+}
 
 const WORKSPACE: &str = "kitchen-terraform-app-local";
 

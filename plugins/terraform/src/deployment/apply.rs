@@ -1,19 +1,16 @@
 //! `apply` and `plan`: for a converge, and to add or remove members.
 
 use banquet_sdk::{Changes, Error, ErrorKind, Result};
-use banquet_sdk_tools::cloud::key::{KeyPair, KeyType};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::Deployment;
 use super::calls::show_nothing;
 use super::record::{Inputs, Running, to_changes};
 use crate::members;
-use crate::settings::Settings;
 use crate::tool::journal::show_progress;
-use crate::tool::supervisor::Call;
 use crate::variables::Variables;
 
-/// The exit code of `plan -detailed-exitcode` for a plan that is not empty.
+/// The exit code of `plan -detailed-exitcode` for a plan that is not empty. A wrapper may hide it.
 const HAS_CHANGES: i32 = 2;
 const REFRESH: &str = "-refresh=true";
 
@@ -21,26 +18,34 @@ impl Deployment<'_> {
     /// Applies the module to the present members, with these variables.
     pub async fn converge(&mut self, variables: Variables) -> Result<Changes> {
         self.update_modules().await?;
-        self.apply(self.present_inputs(variables), REFRESH).await
+        let inputs = self.present_inputs(variables).await;
+        self.apply(inputs, REFRESH).await
     }
 
     /// Reads the resources again, and changes only the state and the outputs.
-    pub async fn refresh(&mut self) -> Result<Changes> {
-        self.apply(self.record.applied.clone(), "-refresh-only")
-            .await
+    pub async fn refresh(&mut self, current: Variables) -> Result<Changes> {
+        let mut inputs = self.record.applied.clone();
+        inputs.variables = self.restore_variables(Some(current)).await;
+        self.apply(inputs, "-refresh-only").await
     }
 
     /// The changes that [`Self::converge`] would make.
     pub async fn plan(&mut self, variables: Variables) -> Result<Changes> {
-        let inputs = self.present_inputs(variables);
+        let inputs = self.present_inputs(variables).await;
         let call = self
             .module_call(&["plan", "-detailed-exitcode"], &inputs)
             .await?;
         let ended = self.run_installed(&call, None, show_progress).await?;
-        if ended.exit_code != HAS_CHANGES {
-            return self
-                .require_success(ended, ErrorKind::Action)
-                .map(|_| Changes::Unchanged);
+        let has_changes = ended.exit_code == HAS_CHANGES || ended.journal.has_changes();
+        if ended.journal.conclusion.is_none() || !has_changes {
+            let journal = self.require_success(ended, ErrorKind::Action)?;
+            if journal.conclusion.is_none() {
+                let error = Error::machine(format!("{} printed no plan", call.title()));
+                return Err(
+                    error.hint("If the program is a wrapper, it must pass on the tool's output.")
+                );
+            }
+            return Ok(Changes::Unchanged);
         }
         let mut changes = ended.journal.changes;
         if changes.is_empty() {
@@ -49,7 +54,8 @@ impl Deployment<'_> {
         Ok(Changes::Changed(changes))
     }
 
-    fn present_inputs(&self, variables: Variables) -> Inputs {
+    async fn present_inputs(&self, variables: Variables) -> Inputs {
+        let variables = self.complete_variables(variables).await;
         let suites = if self.place.is_shared {
             self.record.applied.suites.clone()
         } else {
@@ -70,11 +76,7 @@ impl Deployment<'_> {
             return Ok(());
         }
         if is_complete {
-            inputs.variables.renew_credentials(&current);
-            if inputs.variables.driver != current.driver {
-                let warning = "warning: the driver's variables differ from those of the last apply, which stay in force";
-                self.cx.note(warning).await;
-            }
+            inputs.variables = self.restore_variables(Some(current)).await;
             return self.change_members(inputs).await;
         }
         // The user may have corrected a variable since the failure.
@@ -82,6 +84,7 @@ impl Deployment<'_> {
         if !self.record.is_applied {
             inputs.variables.provisioner = current.provisioner;
         }
+        inputs.variables = self.complete_variables(inputs.variables).await;
         self.apply(inputs, REFRESH).await.map(drop)
     }
 
@@ -115,7 +118,7 @@ impl Deployment<'_> {
             .module_call(&["apply", "-auto-approve", refresh_option], &inputs)
             .await?;
         let ended = self
-            .run_installed(&call, Some(Running::Apply(inputs)), show_progress)
+            .run_installed(&call, Some(Running::Apply(inputs.into())), show_progress)
             .await?;
         let journal = self.require_success(ended, ErrorKind::Action)?;
         self.record.outputs = Some(match journal.outputs {
@@ -138,57 +141,8 @@ impl Deployment<'_> {
             return Ok(Map::new());
         }
         self.require_success(ended, ErrorKind::Machine)?;
-        let text = Vec::from_iter(self.transcript.lines()).join("\n");
-        let outputs = serde_json::from_str(&text);
-        outputs
+        self.transcript
+            .parse_object()
             .map_err(|error| Error::machine(format!("read the JSON of {}: {error}", call.title())))
-    }
-
-    /// A call of `apply`, `plan` or `destroy`, with all variables.
-    pub(super) async fn module_call(&self, words: &[&str], inputs: &Inputs) -> Result<Call> {
-        let (mut call, options) = (self.new_call(words)?, &self.record.module.options);
-        let version = self.record.installation.as_ref().and_then(|it| it.version);
-        call.words
-            .extend(version.filter(|it| it.has_json()).map(|_| "-json".into()));
-        call.words.extend([
-            "-input=false".into(),
-            "-no-color".into(),
-            format!("-lock={}", options.lock),
-            format!("-lock-timeout={}s", options.lock_timeout.as_secs()),
-            format!("-parallelism={}", options.parallelism),
-        ]);
-        let arguments = inputs
-            .variables
-            .to_arguments(self.cx, &self.place.directory)?;
-        call.words.extend(arguments.words);
-        let variables = self.kitchen_variables(inputs).await?.into_iter();
-        let variables = variables.chain(arguments.environment);
-        call.environment
-            .extend(variables.map(|(name, value)| (name, Some(value))));
-        Ok(call)
-    }
-
-    /// These come from the environment, so the module declares only those that it needs.
-    async fn kitchen_variables(&self, inputs: &Inputs) -> Result<Vec<(String, String)>> {
-        let settings = self.cx.config::<Settings>();
-        let key_type = settings.map_or(KeyType::default(), |it| it.key_type);
-        let key = KeyPair::in_file(self.place.id(), self.place.private_key(), key_type).await?;
-        let owner = &self.record.owner;
-        // The tool reads the list in its own language, in which these would begin a template.
-        let suites = json!(inputs.suites)
-            .to_string()
-            .replace("${", "$${")
-            .replace("%{", "%%{");
-        let variables = [
-            ("id", self.place.id()),
-            ("cluster", owner.group().into()),
-            ("platform", owner.platform.clone()),
-            ("suites", suites),
-            ("public_key", key.public),
-            ("private_key_file", key.file.display().to_string()),
-        ];
-        Ok(variables
-            .map(|(name, value)| (format!("TF_VAR_kitchen_{name}"), value))
-            .into())
     }
 }

@@ -11,16 +11,18 @@ use super::record::{Record, Running};
 use crate::tool::cache::Cache;
 use crate::tool::client;
 use crate::tool::diagnostic::{Diagnostic, Failed};
+use crate::tool::ending::Ending;
 use crate::tool::journal::Journal;
 use crate::tool::supervisor::{Call, Show};
 
-pub(super) const WORKSPACE_VARIABLE: &str = "TF_WORKSPACE";
+pub(crate) const DATA_VARIABLE: &str = "TF_DATA_DIR";
+pub(crate) const WORKSPACE_VARIABLE: &str = "TF_WORKSPACE";
 
 /// A call that has ended.
 pub(super) struct Ended {
     pub exit_code: i32,
     pub journal: Journal,
-    /// None if the exit code is 0.
+    /// None if it has succeeded.
     pub failed: Option<Failed>,
 }
 
@@ -40,7 +42,7 @@ pub(super) fn show_nothing(_: &str) -> Option<String> {
 impl Record {
     /// The variables with which the tool works on this deployment.
     pub fn environment(&self, place: &Place) -> Vec<(String, String)> {
-        let data = ("TF_DATA_DIR", place.data_directory().display().to_string());
+        let data = (DATA_VARIABLE, place.data_directory().display().to_string());
         let workspace = self
             .workspace
             .clone()
@@ -100,14 +102,15 @@ impl Deployment<'_> {
             self.save()?;
         }
         let exit_code = call.run(self.cx, &self.transcript, show).await?;
-        let mut journal = self.record_result(false)?;
-        let failed = (exit_code != 0).then(|| {
+        let (mut journal, ending) = self.record_result(false)?;
+        let failed = (ending != Ending::Succeeded).then(|| {
             let stderr = self.transcript.stderr();
             let mut errors = std::mem::take(&mut journal.errors);
             errors.extend(Diagnostic::parse_errors(&stderr));
             Failed {
                 title: call.title(),
                 exit_code,
+                was_cut_short: ending == Ending::CutShort,
                 errors,
                 stderr,
                 has_begun: journal.has_begun,
@@ -169,18 +172,31 @@ impl Deployment<'_> {
     }
 
     /// Reads the transcript of the last call, and updates the record if that call was `running`.
-    pub(super) fn record_result(&mut self, was_interrupted: bool) -> Result<Journal> {
+    pub(super) fn record_result(&mut self, was_interrupted: bool) -> Result<(Journal, Ending)> {
         let journal = Journal::read(self.transcript.lines());
+        let is_change = self.record.running.is_some();
+        let ending = Ending::judge(
+            self.transcript.exit_code(),
+            &journal,
+            &self.transcript.stderr(),
+            is_change,
+        );
         let Some(running) = self.record.running.take() else {
-            return Ok(journal);
+            return Ok((journal, ending));
         };
-        let (record, was_killed) = (&mut self.record, self.transcript.was_killed());
-        let has_succeeded = self.transcript.exit_code() == 0;
+        let record = &mut self.record;
+        let was_killed = ending == Ending::CutShort;
+        let has_succeeded = ending == Ending::Succeeded;
         journal.confirm(&mut record.untracked);
         if !has_succeeded {
             record
                 .untracked
                 .extend(journal.unsaved(was_interrupted || was_killed));
+        }
+        if matches!(running, Running::Destroy) && (has_succeeded || journal.has_begun) {
+            let is_state_lost = record.has_resources && !journal.found_resources();
+            record.may_have_missed_resources |=
+                is_state_lost || !journal.list_vanished().is_empty();
         }
         if has_succeeded || journal.has_begun {
             record.has_resources = has_succeeded && journal.leaves_resources();
@@ -195,11 +211,11 @@ impl Deployment<'_> {
                         inputs.suites.push(suite.clone());
                     }
                 }
-                (record.is_applied, record.applied, record.outputs) = (true, inputs, None);
+                (record.is_applied, record.applied, record.outputs) = (true, *inputs, None);
             }
             Running::Destroy => (record.is_applied, record.outputs) = (!has_succeeded, None),
         }
         self.save()?;
-        Ok(journal)
+        Ok((journal, ending))
     }
 }

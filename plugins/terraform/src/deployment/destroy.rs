@@ -34,7 +34,8 @@ impl Deployment<'_> {
             return self.destroy(current).await;
         }
         if remaining != self.record.applied.suites || self.record.outputs.is_none() {
-            let variables = self.adopt_settings(current.as_ref());
+            let configured = self.adopt_options(current);
+            let variables = self.restore_variables(configured).await;
             self.initialize(false).await?;
             self.change_members(Inputs {
                 variables,
@@ -48,55 +49,68 @@ impl Deployment<'_> {
     /// The record and the tool's state stay unless all of it succeeds.
     pub async fn destroy(&mut self, current: Option<Current>) -> Result<()> {
         if let Some(workspace) = self.record.workspace.clone() {
-            let variables = self.adopt_settings(current.as_ref());
+            let configured = self.adopt_options(current);
             self.initialize(false).await?;
+            self.require_state(&workspace)?;
             if self.record.is_applied {
-                self.destroy_resources(variables, current).await?;
+                self.back_up_state(&workspace).await?;
+                let variables = self.restore_variables(configured.clone()).await;
+                self.destroy_resources(variables, configured).await?;
                 self.delete_workspace(&workspace).await?;
             } else if let Err(error) = self.delete_workspace(&workspace).await {
                 // Somebody may have applied by hand.
                 if !error.message.contains("not empty") {
                     return Err(error);
                 }
-                self.destroy_resources(current.map_or(variables, |it| it.variables), None)
-                    .await?;
+                self.back_up_state(&workspace).await?;
+                let variables = if self.record.applied.suites.is_empty() {
+                    self.read_current_variables(configured.clone())
+                } else {
+                    self.restore_variables(configured.clone()).await
+                };
+                self.destroy_resources(variables, configured).await?;
                 self.delete_workspace(&workspace).await?;
             }
         }
         self.warn_of_untracked().await;
+        if self.record.may_have_missed_resources || !self.record.untracked.is_empty() {
+            self.keep_backups().await?;
+        }
         files::remove_if_exists(&self.place.record_file())?;
         Ok(std::fs::remove_dir_all(&self.place.directory)?)
     }
 
-    /// Takes the current options, and returns the variables of the last apply. With another region or
-    /// account, the tool would not find the resources, and would forget them.
-    fn adopt_settings(&mut self, current: Option<&Current>) -> Variables {
-        let mut variables = self.record.applied.variables.clone();
-        if let Some(current) = current {
-            self.record.module.options.clone_from(&current.options);
-            variables.renew_credentials(&current.variables);
-        }
-        variables
+    /// Takes the current options, and returns the current variables.
+    fn adopt_options(&mut self, current: Option<Current>) -> Option<Variables> {
+        let current = current?;
+        self.record.module.options = current.options;
+        Some(current.variables)
     }
 
     async fn destroy_resources(
         &mut self,
-        applied: Variables,
-        current: Option<Current>,
+        mut variables: Variables,
+        configured: Option<Variables>,
     ) -> Result<()> {
-        let other = current.map(|it| it.variables).filter(|it| *it != applied);
-        let result = match (self.call_destroy(applied).await, other) {
-            (Err(error), Some(current)) if error.kind == ErrorKind::Config => {
-                let note =
-                    "the module refuses the variables of the last apply; trying the current ones";
+        let current = self.read_current_variables(configured);
+        let mut result = self.call_destroy(variables.clone()).await;
+        if result
+            .as_ref()
+            .is_err_and(|error| error.kind == ErrorKind::Config)
+        {
+            let names = variables.follow_module(&current).join(", ");
+            if !names.is_empty() {
+                let note = format!(
+                    "the module refuses the variables of the last apply; trying the current ones for {names}"
+                );
                 self.cx.note(note).await;
-                self.call_destroy(current).await
+                result = self.call_destroy(variables.clone()).await;
             }
-            (Err(error), Some(_)) => {
-                Err(error.hint("It has used the variables of the last apply."))
-            }
-            (result, _) => result,
-        };
+        }
+        if variables != current {
+            let hint = "It has used the variables of the last apply. To use the current value of one, list it in `renewed_variables` of the driver.";
+            result = result.map_err(|error| error.hint(hint));
+        }
         result.map_err(|error| {
             let list = self.command_by_hand("state list");
             error.hint(format!(
@@ -118,11 +132,16 @@ impl Deployment<'_> {
         let ended = self
             .run_installed(&call, Some(Running::Destroy), show_progress)
             .await?;
-        if !self
-            .require_success(ended, ErrorKind::Machine)?
-            .found_resources()
-            && had_resources
-        {
+        let journal = self.require_success(ended, ErrorKind::Machine)?;
+        let vanished = journal.list_vanished();
+        if !vanished.is_empty() {
+            let warning = format!(
+                "warning: the provider did not find {}. Either that was deleted already, or the credentials now lead to another account",
+                vanished.join(", ")
+            );
+            self.cx.note(warning).await;
+        }
+        if had_resources && !journal.found_resources() {
             let warning = "warning: the state is empty, although the last apply has left resources. Unless somebody has destroyed them, the state was lost, and they remain";
             self.cx.note(warning).await;
         }

@@ -15,6 +15,14 @@ use crate::settings::Module;
 
 /// A file in a workspace, with the id of the deployment that has made it.
 const OWNER_FILE: &str = "kitchen-owner";
+pub(super) const STATE_FILE: &str = "terraform.tfstate";
+pub(super) const BACKUP_FILE: &str = "terraform.tfstate.backup";
+
+/// True for a state that is damaged or encrypted.
+pub(super) fn may_have_resources(state: &[u8]) -> bool {
+    let json: Value = serde_json::from_slice(state).unwrap_or_default();
+    !state.is_empty() && !json["resources"].as_array().is_some_and(Vec::is_empty)
+}
 
 #[derive(Debug)]
 pub(super) struct LocalWorkspaces(PathBuf);
@@ -26,6 +34,16 @@ impl LocalWorkspaces {
 
     pub fn contains(&self, name: &str) -> bool {
         self.0.join(name).is_dir()
+    }
+
+    pub fn directory(&self, name: &str) -> PathBuf {
+        self.0.join(name)
+    }
+
+    /// A missing file is empty.
+    pub fn read(&self, name: &str, file: &str) -> Result<Vec<u8>> {
+        let content = files::if_exists(std::fs::read(self.directory(name).join(file)))?;
+        Ok(content.unwrap_or_default())
     }
 
     /// The workspace that has the name or the label of `place`.
@@ -58,11 +76,7 @@ impl LocalWorkspaces {
     /// Returns false, and deletes nothing, unless it is certain that the state has no resource.
     pub fn delete_if_empty(&self, name: &str) -> Result<bool> {
         let directory = self.0.join(name);
-        let state = files::if_exists(std::fs::read(directory.join("terraform.tfstate")))?;
-        let is_empty = state.filter(|it| !it.is_empty()).is_none_or(|state| {
-            let state: Value = serde_json::from_slice(&state).unwrap_or_default();
-            state["resources"].as_array().is_some_and(Vec::is_empty)
-        });
+        let is_empty = !may_have_resources(&self.read(name, STATE_FILE)?);
         if is_empty {
             files::if_exists(std::fs::remove_dir_all(&directory))?;
         }

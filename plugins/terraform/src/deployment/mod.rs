@@ -1,11 +1,14 @@
 //! A deployment is a module with its own workspace and data directory, for one instance or for the
 //! machines of a cluster. This file locks it; `calls` runs the tool and keeps the `record` true,
-//! `init` prepares the workspace, and `apply` and `destroy` change the resources.
+//! `init` prepares the workspace, `inputs` chooses the variables, and `apply` and `destroy` change the
+//! resources. `backups` keeps the state if a `destroy` may have missed some.
 
 mod apply;
+mod backups;
 mod calls;
 mod destroy;
 mod init;
+mod inputs;
 mod local_workspaces;
 pub(crate) mod place;
 pub(crate) mod record;
@@ -19,6 +22,7 @@ use banquet_sdk_tools::{files, private};
 use crate::settings::Module;
 use crate::tool::lock::{self, Access, try_lock};
 use crate::tool::supervisor::Transcript;
+pub(crate) use calls::{DATA_VARIABLE, WORKSPACE_VARIABLE};
 pub(crate) use destroy::Current;
 use place::Place;
 use record::{Record, SharedResult};
@@ -102,6 +106,9 @@ impl<'a> Deployment<'a> {
             // A removal that was cut short may have left the settings of another backend.
             files::if_exists(std::fs::remove_dir_all(place.data_directory()))?;
             deployment.save()?;
+            if deployment.record.is_applied {
+                cx.note("warning: the workspace has no record of its last apply, so it gets today's variables").await;
+            }
         }
         if deployment.record.running.is_some() {
             deployment.record_result(true)?;

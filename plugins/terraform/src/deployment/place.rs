@@ -6,7 +6,7 @@ use banquet_sdk::{Context, Identity, Result};
 use banquet_sdk_tools::files;
 
 /// In a copy of a project, the kitchen sets aside the directories of `.kitchen` with this beginning.
-const DIRECTORY: &str = "kitchen-terraform";
+pub(crate) const DIRECTORY: &str = "kitchen-terraform";
 const CLUSTERS: &str = "clusters";
 const INSTANCES: &str = "instances";
 /// With the hash, an id has at most 32 characters, as many clouds demand of names.
@@ -93,6 +93,15 @@ impl Place {
 
     pub fn data_directory(&self) -> PathBuf {
         self.directory.join("data")
+    }
+
+    /// A new directory for the files that outlive the deployment.
+    pub fn choose_kept_directory(&self, cx: &Context) -> PathBuf {
+        let kept = cx.kitchen_dir.join(DIRECTORY).join("kept");
+        (1..u32::MAX)
+            .map(|number| kept.join(format!("{}-{number}", self.name)))
+            .find(|directory| !directory.exists())
+            .unwrap_or(kept)
     }
 
     pub fn private_key(&self) -> PathBuf {

@@ -11,7 +11,8 @@ use crate::tool::client::Version;
 use crate::tool::journal::Untracked;
 use crate::variables::Variables;
 
-const FORMAT: u64 = 1;
+/// Format 1 has no snapshot of the variables.
+const FORMAT: u64 = 2;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Record {
@@ -32,6 +33,9 @@ pub(crate) struct Record {
     /// The call whose result is not yet in this record.
     pub running: Option<Running>,
     pub untracked: Vec<Untracked>,
+    /// Whether a `destroy` has not found resources that the state or its backup had.
+    #[serde(default)]
+    pub may_have_missed_resources: bool,
     pub last_result: Option<SharedResult>,
 }
 
@@ -55,7 +59,7 @@ pub(crate) struct Inputs {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Running {
     NewWorkspace(String),
-    Apply(Inputs),
+    Apply(Box<Inputs>),
     Destroy,
 }
 
@@ -111,6 +115,7 @@ impl Record {
             outputs: None,
             running: None,
             untracked: Vec::new(),
+            may_have_missed_resources: false,
             last_result: None,
         }
     }

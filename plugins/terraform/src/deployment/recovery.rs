@@ -48,7 +48,9 @@ fn rebuild(
     if suites.is_empty() {
         suites.push(cx.identity.suite.clone());
     }
-    let variables = Variables::configured(cx).ok()?;
+    let variables = Variables::configured(cx)
+        .ok()?
+        .with_snapshot(&cx.root, &module.path(&cx.root));
     let mut record = Record::new(cx, &place, module);
     (record.workspace, record.is_applied) = (Some(workspace), true);
     record.applied = Inputs { variables, suites };

@@ -66,6 +66,11 @@ impl Version {
         (Self([0, 11, 4])..Self([2, 0, 0])).contains(&self)
     }
 
+    /// Before 0.12, the type of a variable follows from its default.
+    pub fn has_type_constraints(self) -> bool {
+        self >= Self([0, 12, 0])
+    }
+
     /// Whether `apply`, `plan` and `destroy` have `-json`.
     pub fn has_json(self) -> bool {
         self >= Self([0, 15, 3])

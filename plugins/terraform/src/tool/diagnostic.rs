@@ -144,6 +144,7 @@ impl Diagnostic {
 pub(crate) struct Failed {
     pub title: String,
     pub exit_code: i32,
+    pub was_cut_short: bool,
     pub errors: Vec<Diagnostic>,
     pub stderr: String,
     /// Whether it has begun to change resources, so that its files were accepted.
@@ -165,7 +166,7 @@ impl Failed {
         let is_mistake = !self.has_begun && self.errors.iter().any(Diagnostic::is_mistake);
         let kind = if is_mistake {
             ErrorKind::Config
-        } else if self.is_locked() || self.exit_code > 128 {
+        } else if self.is_locked() || self.was_cut_short {
             ErrorKind::Machine
         } else {
             otherwise
@@ -190,6 +191,9 @@ impl Failed {
                 .collect();
             let ending = match self.exit_code {
                 code @ 129.. => format!("it was killed by signal {}", code - 128),
+                code if self.was_cut_short => {
+                    format!("it ended without a result, with exit code {code}")
+                }
                 code => format!("exit code {code}"),
             };
             texts.push(ending);
@@ -200,7 +204,7 @@ impl Failed {
             );
         }
         let mut error = Error::new(kind, format!("{}: {}", self.title, texts.join("\n")));
-        error.exit_code = Some(self.exit_code);
+        error.exit_code = Some(self.exit_code).filter(|code| *code != 0);
         error.with_hints(self.hints())
     }
 
@@ -239,6 +243,7 @@ mod tests {
         let failed = Failed {
             title: "tofu apply".into(),
             exit_code: 1,
+            was_cut_short: false,
             errors,
             stderr: "panic: oh\n".into(),
             has_begun,

@@ -1,5 +1,6 @@
 //! Reads the tool's JSON output: progress for the user, and a record of what it has done.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -21,6 +22,13 @@ struct Message {
     hook: Operation,
     diagnostic: Diagnostic,
     outputs: Map<String, Value>,
+    changes: Summary,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Summary {
+    operation: String,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -39,6 +47,13 @@ struct Resource {
 }
 
 impl Message {
+    /// A wrapper may put text, such as the time, before each line.
+    fn from_json(line: &str) -> Option<Self> {
+        let start = line.find("{\"@").unwrap_or(0);
+        let message: Self = serde_json::from_str(&line[start..]).ok()?;
+        (!message.kind.is_empty()).then_some(message)
+    }
+
     /// The message for a plain line of a version without JSON.
     fn from_plain(line: &str) -> Option<Self> {
         static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
@@ -61,8 +76,9 @@ impl Message {
 
 /// The line of progress for a line of `apply`, `plan` or `destroy`.
 pub(crate) fn show_progress(line: &str) -> Option<String> {
-    let Ok(message) = serde_json::from_str::<Message>(line) else {
-        return Some(line.into());
+    let Some(message) = Message::from_json(line) else {
+        // GitHub's wrapper can repeat the whole output, with its ids, in one line.
+        return (!line.contains("\"@message\"")).then(|| line.into());
     };
     match message.kind.as_str() {
         "apply_start" | "apply_progress" | "apply_complete" | "apply_errored" => {
@@ -92,6 +108,13 @@ pub(crate) struct Untracked {
     is_ambiguous: bool,
 }
 
+/// The summary with which the tool ends a part of its work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Conclusion {
+    Planned,
+    Done,
+}
+
 /// The contents of one call's output.
 #[derive(Debug, Default)]
 pub(crate) struct Journal {
@@ -100,6 +123,10 @@ pub(crate) struct Journal {
     /// The planned changes of resources and outputs, each as `NAME (ACTION)`.
     pub changes: Vec<String>,
     pub errors: Vec<Diagnostic>,
+    /// The last summary, unless an error has followed it.
+    pub conclusion: Option<Conclusion>,
+    /// Whether output without JSON has a plan that is not empty.
+    has_plain_changes: bool,
     /// Whether a change of a resource has begun.
     pub has_begun: bool,
     /// The outputs after an apply, if it has printed all of their values.
@@ -114,13 +141,50 @@ impl Journal {
     pub fn read(lines: impl Iterator<Item = String>) -> Self {
         let mut journal = Self::default();
         for line in lines {
-            let json = serde_json::from_str(&line).ok();
+            let json = Message::from_json(&line);
             journal.is_json |= json.is_some();
             if let Some(message) = json.or_else(|| Message::from_plain(&line)) {
                 journal.add(message);
+            } else if !journal.is_json {
+                journal.add_plain_summary(&line);
             }
         }
         journal
+    }
+
+    fn add_plain_summary(&mut self, line: &str) {
+        let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| line.contains(phrase));
+        let has_changes = has_any(&[" to add, ", "Changes to Outputs:"]);
+        self.has_plain_changes |= has_changes;
+        if has_any(&[
+            "Apply complete!",
+            "Destroy complete!",
+            "successfully initialized!",
+        ]) {
+            self.conclusion = Some(Conclusion::Done);
+        } else if has_changes || line.contains("No changes.") {
+            self.conclusion.get_or_insert(Conclusion::Planned);
+        }
+    }
+
+    pub fn has_changes(&self) -> bool {
+        self.has_plain_changes || !self.changes.is_empty()
+    }
+
+    /// For a `destroy`: the resources of the state that the refresh has dropped from it.
+    pub fn list_vanished(&self) -> Vec<&str> {
+        if !self.is_json {
+            return Vec::new();
+        }
+        let planned: BTreeSet<&str> = self
+            .changes
+            .iter()
+            .filter_map(|change| Some(change.rsplit_once(" (")?.0))
+            .collect();
+        let addresses = self.tracked.iter().map(|(address, _)| address.as_str());
+        addresses
+            .filter(|address| !planned.contains(address))
+            .collect()
     }
 
     fn add(&mut self, message: Message) {
@@ -135,7 +199,12 @@ impl Journal {
         match (message.kind.as_str(), action.as_str()) {
             ("diagnostic", _) if message.diagnostic.is_error() => {
                 self.errors.push(message.diagnostic);
+                self.conclusion = None;
             }
+            ("change_summary", _) if message.changes.operation == "plan" => {
+                self.conclusion = Some(Conclusion::Planned)
+            }
+            ("change_summary", _) => self.conclusion = Some(Conclusion::Done),
             ("planned_change", "noop" | "read") => {}
             ("planned_change", _) => self.changes.push(format!("{address} ({action})")),
             ("outputs", _) => self.add_outputs(message.outputs),

@@ -5,6 +5,7 @@
 pub(crate) mod cache;
 pub(crate) mod client;
 pub(crate) mod diagnostic;
+pub(crate) mod ending;
 pub(crate) mod journal;
 pub(crate) mod lock;
 pub(crate) mod supervisor;

@@ -11,12 +11,15 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Line, Output, Result, Stream};
 use banquet_sdk_tools::{cleanup, files, os, private, process, text};
+use serde::Deserialize;
+use serde_json::{Map, Value};
 use tokio::process::{Child, ChildStdin, Command};
 
 use super::client;
-use super::lock::{Access, try_lock, wait_for};
+use super::lock::{Access, INTERVAL, try_lock, wait_for};
 
 const READ_INTERVAL: Duration = Duration::from_millis(50);
+const TIME_FOR_FILTERS: Duration = Duration::from_secs(2);
 /// The script waits up to 30 seconds before its interrupt.
 const DELAY_OF_INTERRUPT: Duration = Duration::from_secs(35);
 /// The exit code of a call that has left none.
@@ -69,9 +72,24 @@ impl Transcript {
         self.stored_exit_code().unwrap_or(KILLED)
     }
 
-    /// Whether a signal has ended the tool, so that it could not save its state.
-    pub fn was_killed(&self) -> bool {
-        self.exit_code() > 128
+    /// Reads the output as one JSON object. A wrapper may print lines before and after it.
+    pub fn parse_object(&self) -> serde_json::Result<Map<String, Value>> {
+        let lines: Vec<String> = self
+            .lines()
+            .skip_while(|line| !line.starts_with('{'))
+            .collect();
+        Map::deserialize(&mut serde_json::Deserializer::from_str(&lines.join("\n")))
+    }
+
+    /// Gives a filter of a wrapper, such as `tee`, time to write its last lines. The wait is short,
+    /// because a daemon of the wrapper may keep the file open.
+    async fn wait_for_writers(&self) {
+        let waiting = async {
+            while matches!(try_lock(&self.stdout, Access::Exclusive), Ok(None)) {
+                tokio::time::sleep(INTERVAL).await;
+            }
+        };
+        let _ = tokio::time::timeout(TIME_FOR_FILTERS, waiting).await;
     }
 
     /// Waits for the call of an earlier command. Its processes hold the lock of their output.
@@ -147,6 +165,8 @@ impl Call {
             let error = Error::timeout(self.title(), self.timeout);
             return Err(error.hint("`command_timeout` gives it more time."));
         }
+        transcript.wait_for_writers().await;
+        follower.show_new_lines(&*cx.output, show).await;
         cx.output.debug(|| transcript.stderr()).await;
         Ok(transcript.exit_code())
     }
@@ -175,7 +195,10 @@ impl Call {
             return command;
         }
         let mut command = os::command("sh");
-        command.args(["-c", include_str!("supervisor.sh"), "supervisor"]);
+        // In an argument, the scripts would hide the others from a `ps` that cuts long lines.
+        command.env("KITCHEN_SUPERVISOR", include_str!("supervisor.sh"));
+        command.env("KITCHEN_FIND_PROCESSES", include_str!("find_processes.awk"));
+        command.args(["-c", r#"eval "$KITCHEN_SUPERVISOR""#, "supervisor"]);
         command.arg(self.interrupt_timeout.as_secs().max(1).to_string());
         command.args([&transcript.stdout, &transcript.status, &self.program]);
         command.stdin(Stdio::piped());

@@ -74,8 +74,7 @@ pub(crate) async fn context(
         }
     }
     if kind != Kind::Transport {
-        let transport = kitchen.registry.transport(&instance.transport.name).ok();
-        cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
+        set_transport(job, instance, &mut cx);
     }
     if kind == Kind::Driver {
         cx.environment.share(known.hosts_variable.clone());
@@ -126,6 +125,39 @@ pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
     cx.cancel = job.run.stop.now.clone();
     mark_awaited_exit(job, &mut cx);
     cx
+}
+
+/// The variables with which a local command finds the deployment of `own`, or those of the cluster.
+pub(crate) fn list_module_variables(
+    job: &Job<'_>,
+    own: Option<&Instance>,
+) -> Result<BTreeMap<String, String>, Failure> {
+    let mut driver = None;
+    let mut members = Vec::new();
+    for member in job
+        .members
+        .iter()
+        .filter(|member| member.instance.driver.section.has_outputs())
+    {
+        driver = job.modules(&member.instance).or(driver);
+        let mut cx = quiet_context(job, member);
+        set_transport(job, &member.instance, &mut cx);
+        members.push((cx, member.state()));
+    }
+    let Some(driver) = driver else {
+        return Ok(BTreeMap::new());
+    };
+    let suite = own.map(|instance| instance.suite.as_str());
+    Ok(driver
+        .command_variables(&members, suite)?
+        .into_iter()
+        .collect())
+}
+
+fn set_transport(job: &Job<'_>, instance: &Instance, cx: &mut Context) {
+    let transport = job.registry().transport(&instance.transport.name).ok();
+    cx.transport =
+        transport.map(|transport| (transport.clone(), instance.transport.section.shared()));
 }
 
 /// Masks the secrets that a module gets. Each action reads the files again, because hooks write them.

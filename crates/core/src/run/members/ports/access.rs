@@ -19,6 +19,7 @@ use crate::matrix::Instance;
 use crate::outcome::Failure;
 use crate::plan::tree::Step;
 use crate::plan::{MemberPort, UserCommand};
+use crate::run::engine::context::list_module_variables;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::local_secrets::gather_from_files;
@@ -127,6 +128,7 @@ impl Access {
                 .collect(),
             is_for_variables_only: command.is_for_variables_only,
             wrappers: prepare_wrappers(job).await?,
+            module_variables: list_module_variables(job, command.own)?,
         }));
         Ok(Self {
             scope,

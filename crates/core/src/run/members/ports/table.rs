@@ -107,12 +107,24 @@ pub(crate) struct Forwarded {
     pub is_for_variables_only: bool,
     /// The directory of the programs that lead the command to a copy of the user's project.
     pub wrappers: Option<PathBuf>,
+    /// The variables that lead the command to the deployments of the members' modules.
+    pub module_variables: BTreeMap<String, String>,
 }
 
 impl Forwarded {
     pub fn set_variables(&self, environment: &mut Environment) {
+        for (name, value) in &self.module_variables {
+            environment.insert(name.as_str(), value.as_str());
+        }
         if let Some(directory) = &self.wrappers {
-            environment.insert(PATH_PREFIX, directory.to_string_lossy());
+            let of_modules = self.module_variables.get(PATH_PREFIX).map(PathBuf::from);
+            let prefix = std::env::join_paths(of_modules.iter().chain([directory]));
+            environment.insert(
+                PATH_PREFIX,
+                prefix
+                    .unwrap_or_else(|_| directory.into())
+                    .to_string_lossy(),
+            );
         }
         for ((suite, port), address) in &self.addresses {
             environment.insert(port_variable(suite, *port), address.to_string());
