@@ -7,7 +7,7 @@ mod provisioning;
 mod suites;
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::lenient::Text;
@@ -19,7 +19,7 @@ use banquet_sdk_tools::lookup::is_visible;
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::skeleton::verifier_info;
 use banquet_sdk_tools::tool::{file_name, list_directory};
-use banquet_sdk_tools::{busser, cases, settings};
+use banquet_sdk_tools::{busser, cases, login, settings};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -106,6 +106,15 @@ impl Busser {
         };
         self.tools.insert(directory, Tool { verifier, settings });
         self
+    }
+
+    fn list_tests(&self, cx: &Context) -> Result<Vec<PathBuf>> {
+        let mut files = Vec::new();
+        for (_, tool) in self.tools(cx)? {
+            let found = tool.verifier.tests(&inner(cx, tool))?;
+            files.extend_from_slice(found.files());
+        }
+        Ok(files)
     }
 
     /// The tools of the directories of tests, in the order of their names.
@@ -195,10 +204,10 @@ impl Verifier for Busser {
 
     fn tests(&self, cx: &Context) -> Result<Tests> {
         let known: Vec<&str> = self.tools.keys().copied().collect();
-        let mut files = Vec::new();
-        for (_, tool) in self.tools(cx)? {
-            let found = tool.verifier.tests(&inner(cx, tool))?;
-            files.extend_from_slice(found.files());
+        let mut files = self.list_tests(cx)?;
+        // The kitchen skips a verify without files, and nothing would name those that Busser leaves out.
+        if files.is_empty() && !login::has_multisuites(cx) {
+            files = suites::list_idle_tests(cx, &[])?;
         }
         Ok(Tests::Directory {
             directory: cx.tests(),
@@ -231,7 +240,7 @@ impl Verifier for Busser {
     }
 
     /// Tests of several suites can share helpers.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
+    fn inputs(&self, cx: &Context) -> Result<Option<Vec<PathBuf>>> {
         Ok(Some(vec![cx.test_dir.clone()]))
     }
 
@@ -264,7 +273,13 @@ impl Verifier for Busser {
             ))
             .await;
         }
-        suites::name_idle_tests(cx, self.tests(cx)?.files()).await?;
+        let idle = suites::list_idle_tests(cx, &self.list_tests(cx)?)?;
+        busser::name_left_out(
+            cx,
+            "warning: not run, because Busser does not look for them there",
+            &idle,
+        )
+        .await;
         if sends_files(cx) {
             let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
             suites::send(cx, connection, &names).await?;

@@ -86,8 +86,8 @@ pub(crate) async fn send(cx: &Context, connection: &dyn Connection, tools: &[&st
         .await
 }
 
-/// Warns of the files that are named like tests, but are not among `tests`.
-pub(crate) async fn name_idle_tests(cx: &Context, tests: &[PathBuf]) -> Result<()> {
+/// The files that are named like tests, but are not among `tests`.
+pub(crate) fn list_idle_tests(cx: &Context, tests: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let is_like_test = |path: &str| {
         path.ends_with(".bats") || path.ends_with("_spec.rb") || find_ending(path).is_some()
     };
@@ -104,14 +104,7 @@ pub(crate) async fn name_idle_tests(cx: &Context, tests: &[PathBuf]) -> Result<(
     for test in tests {
         idle.remove(test);
     }
-    let idle: Vec<PathBuf> = idle.into_iter().collect();
-    name_left_out(
-        cx,
-        "warning: not run, because Busser does not look for them there",
-        &idle,
-    )
-    .await;
-    Ok(())
+    Ok(idle.into_iter().collect())
 }
 
 /// Runs the tool's `prepare.sh`, if it has one. Returns its case if it has failed.

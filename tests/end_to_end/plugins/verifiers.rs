@@ -148,6 +148,19 @@ fn busser_sends_all_helpers_and_runs_their_tests() {
 
 #[test]
 #[ignore = "needs bats, sandbox"]
+fn busser_names_its_only_test_if_that_does_not_run() {
+    let project = project_with_helpers("", "");
+    for path in ["a/bats/own.bats", "helpers/bats/common.bats"] {
+        std::fs::remove_file(project.path().join("test/integration").join(path)).unwrap();
+    }
+    project
+        .kitchen("test --gate --destroy=always")
+        .exits(10)
+        .prints("there: test/integration/a/bats/more/deep.bats");
+}
+
+#[test]
+#[ignore = "needs bats, sandbox"]
 fn busser_keeps_its_directory_and_deeper_tests_in_a_cluster() {
     project_with_helpers(
         "multisuites: [{name: m, steps: [verify a]}]",
