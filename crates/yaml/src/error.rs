@@ -60,9 +60,12 @@ fn describe_false_space(line: &str) -> Option<String> {
     if content.starts_with('\t') {
         return Some("a tab".into());
     }
-    let (key, value) = content.split_once(':').unwrap_or((content, ""));
+    let key = content.split(':').next().unwrap_or_default();
+    let after_separators = content
+        .split([':', ','])
+        .filter_map(|part| part.chars().next());
     key.chars()
-        .chain(value.chars().next())
+        .chain(after_separators)
         .find(|character| is_invisible(*character))
         .map(describe)
 }
@@ -116,6 +119,12 @@ impl serde::de::Error for Error {
 
     fn invalid_value(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
         Self::invalid_type(found, expected)
+    }
+
+    /// Without a proper space after its colon, a value becomes a part of its key.
+    fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
+        let key = field.split_inclusive(':').next().unwrap_or_default();
+        Self::custom(serde::de::value::Error::unknown_field(key, expected))
     }
 
     fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {

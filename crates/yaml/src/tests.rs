@@ -205,3 +205,19 @@ fn a_tab_or_a_no_break_space_is_named() {
         );
     }
 }
+
+#[test]
+fn a_value_that_has_joined_its_key_is_not_quoted() {
+    #[derive(Debug, serde::Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct NoKeys {}
+    let message = crate::from_str::<NoKeys>("{token:\u{a0}hush}", Dialect::Literal)
+        .unwrap_err()
+        .to_string();
+    assert!(
+        message.contains("`token:`")
+            && message.contains("no-break space")
+            && !message.contains("hush"),
+        "{message}"
+    );
+}
