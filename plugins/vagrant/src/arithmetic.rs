@@ -126,7 +126,11 @@ impl Parser<'_> {
             character.is_ascii_digit() || "._".contains(character)
         });
         let digits = text.strip_suffix(self.rest)?.replace('_', "");
-        Number::new(digits.parse().ok()?, !digits.contains('.'))
+        let is_integer = !digits.contains('.');
+        if is_integer && digits.starts_with('0') {
+            return Number::new(u32::from_str_radix(&digits, 8).ok()?.into(), true);
+        }
+        Number::new(digits.parse().ok()?, is_integer)
     }
 
     fn skip(&mut self, token: &str) -> bool {
@@ -148,6 +152,7 @@ mod tests {
             ("10 * 1024", 10240),
             ("(2+3)*1_024 - 10 - 10", 5100),
             ("7 / 2 * 2", 6),
+            ("010 * 2", 16),
             ("7.0 / 2 * 2", 7),
             ("3 * 2 ** 3 ** 2", 1536),
             ("1 << 9 + 1", 1024),
