@@ -4,6 +4,7 @@
 //! and can name only one deployment. So `local_commands.sh` stands before the tool on the `PATH`, and
 //! corrects them for the directory of each call.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result, State};
@@ -17,6 +18,8 @@ use crate::settings::Module;
 use crate::tool::client;
 
 const SCRIPT: &str = include_str!("local_commands.sh");
+/// The tool refuses this name, so a call that avoids the script cannot reach the user's own deployment.
+const INVALID_WORKSPACE: &str = "the kitchen has no single workspace for this command";
 
 /// The deployment of one member. Texts are empty for the parts that do not exist.
 struct Target<'a> {
@@ -29,6 +32,16 @@ struct Target<'a> {
 }
 
 impl<'a> Target<'a> {
+    fn may_have_other_deployment(&self) -> bool {
+        let has_files = ["terraform.tfstate", ".terraform"]
+            .iter()
+            .any(|name| self.module.join(name).exists());
+        has_files
+            || [WORKSPACE_VARIABLE, DATA_VARIABLE]
+                .iter()
+                .any(|name| std::env::var_os(name).is_some())
+    }
+
     fn find(cx: &'a Context, state: &State) -> Result<Self> {
         let stored = match Place::find(cx) {
             Some(place) => Record::read(&place)?.map(|record| (place, record)),
@@ -66,40 +79,52 @@ pub(crate) fn list_variables(
         .iter()
         .map(|(cx, state)| Target::find(cx, state))
         .collect::<Result<Vec<_>>>()?;
-    let chosen = choose_target(&targets, own);
-    let mut variables = Vec::new();
-    // The script reads these words as its settings.
-    let mut words = vec![own.unwrap_or_default().to_owned()];
-    for (name, value) in [
-        (WORKSPACE_VARIABLE, chosen.map(|target| &target.workspace)),
-        (DATA_VARIABLE, chosen.map(|target| &target.data_directory)),
-    ] {
-        let value = value.filter(|value| !value.is_empty());
-        let original = std::env::var(name).unwrap_or_default();
-        words.extend([value.unwrap_or(&original).clone(), original]);
-        variables.extend(value.map(|value| (name.to_owned(), value.clone())));
+    let chosen = choose_target(&targets, own).filter(|target| !target.workspace.is_empty());
+    let has_script = !os::IS_WINDOWS && !chosen.is_some_and(|target| target.has_other_client);
+    let mut variables = BTreeMap::new();
+    if let Some(target) = chosen {
+        variables.insert(WORKSPACE_VARIABLE, target.workspace.clone());
+        variables.insert(DATA_VARIABLE, target.data_directory.clone());
+        variables.retain(|_, value| !value.is_empty());
+    } else if has_script && targets.iter().any(Target::may_have_other_deployment) {
+        variables.insert(WORKSPACE_VARIABLE, INVALID_WORKSPACE.into());
     }
-    let works_anywhere =
-        chosen.is_some_and(|target| target.has_other_client && !target.workspace.is_empty());
-    if let Some((cx, _)) = members.first()
-        && !os::IS_WINDOWS
-        && !works_anywhere
-    {
-        for target in targets {
-            words.extend([
-                target.suite.into(),
-                target.module.display().to_string(),
-                target.workspace,
-                target.data_directory,
-            ]);
-        }
+    if has_script && let Some((cx, _)) = members.first() {
         let directory = install_scripts(cx).map_err(|error| {
             Error::from(error).while_doing("prepare the tool for local commands")
         })?;
-        variables.push(("KITCHEN_DEPLOYMENTS".into(), shell_words::join(words)));
-        variables.push((PATH_PREFIX.into(), directory.display().to_string()));
+        variables.insert(
+            "KITCHEN_DEPLOYMENTS",
+            format_script_settings(own, &variables, targets),
+        );
+        variables.insert(PATH_PREFIX, directory.display().to_string());
     }
-    Ok(variables)
+    Ok(variables
+        .into_iter()
+        .map(|(name, value)| (name.into(), value))
+        .collect())
+}
+
+/// The arguments of `choose_deployment` in the script.
+fn format_script_settings(
+    own: Option<&str>,
+    variables: &BTreeMap<&str, String>,
+    targets: Vec<Target<'_>>,
+) -> String {
+    let mut words = vec![own.unwrap_or_default().to_owned()];
+    for name in [WORKSPACE_VARIABLE, DATA_VARIABLE] {
+        let original = std::env::var(name).unwrap_or_default();
+        words.extend([variables.get(name).unwrap_or(&original).clone(), original]);
+    }
+    for target in targets {
+        words.extend([
+            target.suite.into(),
+            target.module.display().to_string(),
+            target.workspace,
+            target.data_directory,
+        ]);
+    }
+    shell_words::join(words)
 }
 
 /// The deployment of the suite `own`, or else the only one.

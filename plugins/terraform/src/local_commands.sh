@@ -5,13 +5,14 @@
 # KITCHEN_DEPLOYMENTS has these words: the command's suite; TF_WORKSPACE as the kitchen has set it, and as
 # it was before; the same for TF_DATA_DIR; and for each member its suite, module, workspace and data directory.
 choose_deployment() {
-  eval "set -- ${KITCHEN_DEPLOYMENTS:-"'' '' '' '' ''"}"
   own_suite=${KITCHEN_SUITE:-$1} set_workspace=$2 workspace=$3 set_data=$4 data=$5
   shift 5
   found=other-module suites=
   while [ $# -ge 4 ]; do
     if [ "$2" -ef "$directory" ]; then
-      [ "$found" != other-module ] && [ "$1" != "$own_suite" ] || found=none
+      if [ "$found" = other-module ] || [ "$1" = "$own_suite" ]; then
+        found=none
+      fi
       if [ -n "$3" ]; then
         if [ "$found" = none ]; then
           found=one
@@ -31,17 +32,17 @@ choose_deployment() {
 plan_call() {
   directory=. has_chdir=
   case $1 in -chdir=*) directory=${1#-chdir=} has_chdir=1 && shift ;; esac
-  choose_deployment
+  eval "choose_deployment ${KITCHEN_DEPLOYMENTS:-"'' '' '' '' ''"}"
   # A value that the command has set itself stays.
-  if [ "$TF_WORKSPACE" != "$set_workspace" ]; then
+  if [ -n "$TF_WORKSPACE" ] && [ "$TF_WORKSPACE" != "$set_workspace" ]; then
     workspace=$TF_WORKSPACE found=chosen
   fi
-  [ "$TF_DATA_DIR" = "$set_data" ] || data=$TF_DATA_DIR
+  [ "${TF_DATA_DIR:-$set_data}" = "$set_data" ] || data=$TF_DATA_DIR
+  ! is_stateless "$@" || found=stateless
   case $found:$1 in
   # The tool refuses this while TF_WORKSPACE is set.
   one:workspace) [ "$2 $3" != "select $workspace" ] || echo exit 0 ;;
-  one:* | chosen:* | other-module:*) ;;
-  *: | *:-* | *:fmt | *:get | *:init | *:login | *:providers | *:test | *:validate | *:version) ;;
+  one:* | chosen:* | other-module:* | stateless:*) ;;
   # `kitchen test` runs the hooks of `destroy` before the instance exists. They find no state.
   none:output | none:show | none:state)
     workspace='' data=''
@@ -54,6 +55,15 @@ plan_call() {
   print_variable TF_WORKSPACE "$workspace"
   print_variable TF_DATA_DIR "$data"
   print_variable PATH "$(print_other_directories)"
+}
+
+is_stateless() {
+  case $1:$2 in
+  :* | -* | *:-help | workspace:list) ;;
+  fmt:* | get:* | graph:* | init:* | login:* | logout:* | metadata:* | modules:*) ;;
+  providers:* | test:* | validate:* | version:*) ;;
+  *) false ;;
+  esac
 }
 
 refuse() {

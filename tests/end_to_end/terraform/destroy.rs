@@ -144,16 +144,18 @@ fn a_new_required_variable_does_not_bring_the_new_region() {
 
 #[test]
 #[ignore = "needs opentofu"]
-fn a_lost_state_with_a_backup_stops_the_destroy() {
+fn a_lost_state_with_a_backup_stops_all_changes() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
     let backup = format!("{STATE}.backup");
     project.write(&backup, &project.read(STATE));
     project.write(STATE, "");
-    project
-        .kitchen("destroy")
-        .exits(20)
-        .complains("its backup has resources");
+    for command in ["destroy", "converge"] {
+        project
+            .kitchen(command)
+            .exits(20)
+            .complains("its backup has resources");
+    }
     project.write(STATE, &project.read(&backup));
     assert_destroyed(&project);
 }
@@ -208,4 +210,39 @@ fn the_state_is_kept_if_the_provider_misses_a_resource() {
                 .contains("\"moved\"")
         );
     }
+}
+
+#[test]
+#[ignore = "needs opentofu"]
+fn a_converge_does_not_lose_the_backup_of_an_emptied_state() {
+    let project = project("", "");
+    project.kitchen("converge").succeeds();
+    let first_state = project.read(STATE);
+    project.write(&format!("{STATE}.backup"), &first_state);
+    project.write(
+        STATE,
+        r#"{"version": 4, "serial": 9, "lineage": "a", "resources": []}"#,
+    );
+    project
+        .kitchen("converge")
+        .succeeds()
+        .prints("the state was lost");
+    project.kitchen("destroy").succeeds().prints(KEPT);
+    assert_eq!(
+        project.read(&format!("{KEPT}/terraform.tfstate.backup")),
+        first_state
+    );
+}
+
+#[test]
+#[ignore = "needs opentofu"]
+fn a_module_without_its_files_is_not_destroyed() {
+    let project = project("", "");
+    project.kitchen("converge").succeeds();
+    std::fs::remove_file(project.path().join("module/main.tf")).unwrap();
+    project
+        .kitchen("destroy")
+        .exits(3)
+        .complains("files in module are missing");
+    assert_destroyed(&project.file("module/main.tf", MODULE));
 }

@@ -86,3 +86,16 @@ fn a_step_must_choose_among_several_deployments_of_one_module() {
         .prints("Set KITCHEN_SUITE to one of: app second.");
     assert_eq!(project.read("seen"), "two\nscratch\n");
 }
+
+#[test]
+#[ignore = "needs opentofu"]
+fn a_call_by_the_full_path_cannot_destroy_the_default_workspace() {
+    let tool = banquet_sdk_tools::tool::on_path("tofu").unwrap();
+    let hooks = format!(
+        "lifecycle: {{pre_create: [{} -chdir=module destroy -auto-approve]}}",
+        tool.display()
+    );
+    let project = project_beside_production(&hooks);
+    project.kitchen("create").exits(20).prints("TF_WORKSPACE");
+    assert_eq!(resources(&project), ["default-first"]);
+}

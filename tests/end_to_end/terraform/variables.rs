@@ -121,7 +121,7 @@ fn write_project(variables: &[Variable]) -> Project {
             match place {
                 "environment" => project = project.env(&format!("TF_VAR_{name}"), &to_text(value)),
                 "driver" | "provisioner" if variable.is_text => {
-                    values[&name] = to_text(value).into()
+                    values[&name] = to_text(value).into();
                 }
                 _ => values[&name] = value.clone(),
             }

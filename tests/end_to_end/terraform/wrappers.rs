@@ -159,3 +159,16 @@ fn a_daemon_of_the_module_is_neither_awaited_nor_ended() {
     project.write("module/ask", "");
     wait_for_file(&project, "module/answer");
 }
+
+#[test]
+#[ignore = "needs opentofu"]
+fn destroy_finds_the_workspace_of_a_wrapper_without_the_record() {
+    let project = project("client: ./wrapper", "").script("wrapper", GITHUB_WRAPPER);
+    project.kitchen("converge").succeeds();
+    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+    project
+        .kitchen("destroy")
+        .succeeds()
+        .prints("today's variables");
+    assert_nothing_remains(&project);
+}

@@ -19,7 +19,10 @@ const VARIABLE_KEYS: [&str; 5] = [
     "environment_variables",
 ];
 
-/// Keys that lead to such maps. Below other keys, such as `attributes`, `environment` is data.
+/// The key for the variables of a module of Terraform. They have types, so their values stay.
+const MODULE_VARIABLES: &str = "variables";
+
+/// Keys that lead to the maps of variables. Below other keys, such as `attributes`, `environment` is data.
 const STRUCTURE_KEYS: [&str; 19] = [
     "platforms",
     "suites",
@@ -92,7 +95,14 @@ impl Walker<'_> {
                         for (name, variable) in variables {
                             self.check_variable(name, &mut variable.node, in_multisuite);
                         }
+                    } else if key == MODULE_VARIABLES {
+                        self.check_module_variables(key, &entry.node);
                     } else if matches!(key, "driver" | "driver_config") {
+                        if let Value::Map(settings) = &entry.node.value
+                            && let Some(variables) = settings.get(MODULE_VARIABLES)
+                        {
+                            self.check_module_variables(MODULE_VARIABLES, &variables.node);
+                        }
                         for path in LITERAL_DRIVER_PATHS {
                             self.restore_spelling(&mut entry.node, path);
                         }
@@ -136,12 +146,34 @@ impl Walker<'_> {
         };
         if in_multisuite {
             node.value = Value::Scalar(written.into());
-        } else if !value.is_null()
+        } else {
+            self.report_change(name, node, Problem::warning);
+        }
+    }
+
+    fn check_module_variables(&mut self, name: &str, node: &Node) {
+        match &node.value {
+            Value::Scalar(_) => self.report_change(name, node, Problem::advice),
+            Value::List(items) => {
+                for item in items {
+                    self.check_module_variables(name, item);
+                }
+            }
+            Value::Map(entries) => {
+                for (key, entry) in entries {
+                    self.check_module_variables(key, &entry.node);
+                }
+            }
+        }
+    }
+
+    fn report_change(&mut self, name: &str, node: &Node, to_problem: fn(String) -> Problem) {
+        if let Value::Scalar(value @ (Json::Number(_) | Json::Bool(_))) = &node.value
+            && let Some(written) = find_spelling(self.source, node.span, value)
             && value.to_string().as_str() != written
             && self.reported.insert(node.span)
         {
-            let problem =
-                Problem::warning(format!("YAML changes the value of the variable {name}"));
+            let problem = to_problem(format!("YAML changes the value of the variable {name}"));
             let problem =
                 problem.in_source(self.source.clone(), node.span, &format!("read as {value}"));
             self.warnings

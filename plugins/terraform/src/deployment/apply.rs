@@ -114,6 +114,7 @@ impl Deployment<'_> {
     }
 
     async fn apply(&mut self, inputs: Inputs, refresh_option: &str) -> Result<Changes> {
+        self.protect_backup().await?;
         let call = self
             .module_call(&["apply", "-auto-approve", refresh_option], &inputs)
             .await?;

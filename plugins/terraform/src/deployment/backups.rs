@@ -12,6 +12,8 @@ use super::Deployment;
 use super::calls::show_nothing;
 use super::local_workspaces::{BACKUP_FILE, LocalWorkspaces, STATE_FILE, may_have_resources};
 
+pub(super) const LOST_STATE: &str = "warning: the state is empty, although the last apply has left resources. Unless somebody has destroyed them, the state was lost, and they remain";
+
 impl Deployment<'_> {
     /// Fails if the state is gone, as after a full disk, while its backup still has resources.
     pub(super) fn require_state(&self, workspace: &str) -> Result<()> {
@@ -25,8 +27,27 @@ impl Deployment<'_> {
         let directory = lookup::shown(&workspaces.directory(workspace), &self.cx.root);
         let message = format!("the state in {directory} was lost, but its backup has resources");
         Err(Error::machine(message).hint(format!(
-            "Copy {BACKUP_FILE} to {STATE_FILE} there, and run `kitchen destroy` again. If the resources are gone, remove the backup."
+            "Copy {BACKUP_FILE} to {STATE_FILE} there, and try again. If the resources are gone, remove the backup."
         )))
+    }
+
+    /// An apply would overwrite the backup of a state that has lost its resources.
+    pub(super) async fn protect_backup(&mut self) -> Result<()> {
+        let Some(workspace) = self.record.workspace.clone() else {
+            return Ok(());
+        };
+        self.require_state(&workspace)?;
+        let has_failed = self.record.is_applied && self.record.outputs.is_none();
+        if let Some(workspaces) = self.find_state_files(&workspace)
+            && (self.record.has_resources || has_failed)
+            && !may_have_resources(&workspaces.read(&workspace, STATE_FILE)?)
+        {
+            self.back_up_state(&workspace).await?;
+            if self.record.has_resources {
+                self.cx.note(LOST_STATE).await;
+            }
+        }
+        Ok(())
     }
 
     pub(super) async fn back_up_state(&mut self, workspace: &str) -> Result<()> {

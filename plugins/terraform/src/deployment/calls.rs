@@ -163,7 +163,7 @@ impl Deployment<'_> {
         let (record, root) = (&self.record, &self.cx.root);
         let program = record
             .program(root)
-            .map_or_else(|_| "tofu".into(), |it| client::name(&it));
+            .map_or_else(|_| "tofu".into(), |path| client::name_for_shell(&path));
         let variables = record.environment(self.place).into_iter();
         let variables = variables.map(|(name, value)| format!("{name}={}", os::quote(&value)));
         let directory = format!("-chdir={}", record.module.path(root).display());

@@ -1,15 +1,16 @@
 //! Removes members, or all resources and then the workspace and the deployment's files.
 
-use banquet_sdk::{ErrorKind, Result};
+use banquet_sdk::{Error, ErrorKind, Result};
 use banquet_sdk_tools::files;
 
 use super::Deployment;
+use super::backups::LOST_STATE;
 use super::calls::{WORKSPACE_VARIABLE, show_nothing};
 use super::record::{Inputs, Running};
-use crate::members;
 use crate::settings::Options;
 use crate::tool::journal::show_progress;
 use crate::variables::Variables;
+use crate::{members, sources};
 
 /// The settings of the configuration, if it still has valid ones for the deployment.
 #[derive(Clone, Debug)]
@@ -53,22 +54,14 @@ impl Deployment<'_> {
             self.initialize(false).await?;
             self.require_state(&workspace)?;
             if self.record.is_applied {
-                self.back_up_state(&workspace).await?;
-                let variables = self.restore_variables(configured.clone()).await;
-                self.destroy_resources(variables, configured).await?;
+                self.destroy_resources(&workspace, configured).await?;
                 self.delete_workspace(&workspace).await?;
             } else if let Err(error) = self.delete_workspace(&workspace).await {
                 // Somebody may have applied by hand.
                 if !error.message.contains("not empty") {
                     return Err(error);
                 }
-                self.back_up_state(&workspace).await?;
-                let variables = if self.record.applied.suites.is_empty() {
-                    self.read_current_variables(configured.clone())
-                } else {
-                    self.restore_variables(configured.clone()).await
-                };
-                self.destroy_resources(variables, configured).await?;
+                self.destroy_resources(&workspace, configured).await?;
                 self.delete_workspace(&workspace).await?;
             }
         }
@@ -89,10 +82,18 @@ impl Deployment<'_> {
 
     async fn destroy_resources(
         &mut self,
-        mut variables: Variables,
+        workspace: &str,
         configured: Option<Variables>,
     ) -> Result<()> {
-        let current = self.read_current_variables(configured);
+        self.require_module()?;
+        self.back_up_state(workspace).await?;
+        let current = self.read_current_variables(configured.clone());
+        // The workspace may have only the resources of an apply by hand.
+        let mut variables = if self.record.applied == Inputs::default() {
+            current.clone()
+        } else {
+            self.restore_variables(configured).await
+        };
         let mut result = self.call_destroy(variables.clone()).await;
         if result
             .as_ref()
@@ -119,6 +120,26 @@ impl Deployment<'_> {
         })
     }
 
+    /// Without its files, the tool would use the default region and account of each provider.
+    fn require_module(&self) -> Result<()> {
+        let module = &self.record.module;
+        let had_files = self.record.applied.variables.declarations().is_complete;
+        if had_files
+            && sources::configuration_files(&module.path(&self.cx.root))
+                .next()
+                .is_none()
+        {
+            let error = Error::unsupported(format!(
+                "the module's files in {} are missing",
+                module.name()
+            ));
+            return Err(
+                error.hint("Restore them: the tool needs the module to destroy its resources.")
+            );
+        }
+        Ok(())
+    }
+
     async fn call_destroy(&mut self, variables: Variables) -> Result<()> {
         let suites = self.record.applied.suites.clone();
         let words = ["destroy", "-auto-approve", "-refresh=true"];
@@ -142,8 +163,7 @@ impl Deployment<'_> {
             self.cx.note(warning).await;
         }
         if had_resources && !journal.found_resources() {
-            let warning = "warning: the state is empty, although the last apply has left resources. Unless somebody has destroyed them, the state was lost, and they remain";
-            self.cx.note(warning).await;
+            self.cx.note(LOST_STATE).await;
         }
         Ok(())
     }

@@ -156,15 +156,17 @@ impl Deployment<'_> {
         Ok(())
     }
 
-    /// None if `init` has found a backend, or if a wrapper such as Terragrunt may work elsewhere.
-    pub(super) fn local_workspaces(&self) -> Option<LocalWorkspaces> {
-        let has_backend = self
-            .place
+    fn has_backend(&self) -> bool {
+        self.place
             .data_directory()
             .join("terraform.tfstate")
-            .exists();
+            .exists()
+    }
+
+    /// None if `init` has found a backend, or if a wrapper such as Terragrunt may work elsewhere.
+    pub(super) fn local_workspaces(&self) -> Option<LocalWorkspaces> {
         let program = &self.record.installation.as_ref()?.program;
-        let is_local = !has_backend && client::PROGRAMS.contains(&program.as_str());
+        let is_local = !self.has_backend() && client::PROGRAMS.contains(&program.as_str());
         is_local.then(|| LocalWorkspaces::in_module(self.cx, &self.record.module))
     }
 
@@ -186,7 +188,12 @@ impl Deployment<'_> {
         if ended.has_failed_with("already exists") {
             return Ok(false);
         }
-        self.require_success(ended, ErrorKind::Machine)
-            .map(|_| true)
+        self.require_success(ended, ErrorKind::Machine)?;
+        // Behind a wrapper, the workspace may still be in the module.
+        let workspaces = LocalWorkspaces::in_module(self.cx, &self.record.module);
+        if !self.has_backend() && workspaces.contains(name) {
+            workspaces.label(name, self.place)?;
+        }
+        Ok(true)
     }
 }

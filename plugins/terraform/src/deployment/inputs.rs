@@ -47,7 +47,7 @@ impl Deployment<'_> {
         let changed = variables.list_differences(&current);
         if !changed.is_empty() {
             let note = format!(
-                "the values of the last apply stay in force for these changed variables: {}",
+                "the values of the last apply stay in force, apart from credentials, for these changed variables: {}",
                 changed.join(", ")
             );
             self.cx.note(note).await;

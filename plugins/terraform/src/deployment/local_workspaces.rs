@@ -61,7 +61,7 @@ impl LocalWorkspaces {
         let directory = self.0.join(name);
         let created = std::fs::create_dir_all(&self.0)
             .and_then(|()| std::fs::create_dir(&directory))
-            .and_then(|()| std::fs::write(directory.join(OWNER_FILE), place.id()));
+            .and_then(|()| self.label(name, place));
         match created {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == ErrorKind::AlreadyExists && directory.is_dir() => {
@@ -71,6 +71,10 @@ impl LocalWorkspaces {
                 Err(Error::from(error).while_doing(format!("create {}", directory.display())))
             }
         }
+    }
+
+    pub fn label(&self, name: &str, place: &Place) -> std::io::Result<()> {
+        std::fs::write(self.directory(name).join(OWNER_FILE), place.id())
     }
 
     /// Returns false, and deletes nothing, unless it is certain that the state has no resource.

@@ -35,6 +35,16 @@ pub(crate) fn name(program: &Path) -> String {
     os::program_name(&tool::file_name(program)).into()
 }
 
+/// The name if the `PATH` leads to this program, and otherwise its quoted path.
+pub(crate) fn name_for_shell(program: &Path) -> String {
+    let name = name(program);
+    if tool::on_path(&name).as_deref() == Some(program) {
+        name
+    } else {
+        os::quote(&program.to_string_lossy()).into()
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Version([u32; 3]);
 

@@ -74,11 +74,15 @@ impl Message {
     }
 }
 
+/// GitHub's wrapper can repeat the whole output, with its ids, in one such line.
+fn is_workflow_command(line: &str) -> bool {
+    line.starts_with("::set-output ") || line.starts_with("::debug::")
+}
+
 /// The line of progress for a line of `apply`, `plan` or `destroy`.
 pub(crate) fn show_progress(line: &str) -> Option<String> {
     let Some(message) = Message::from_json(line) else {
-        // GitHub's wrapper can repeat the whole output, with its ids, in one line.
-        return (!line.contains("\"@message\"")).then(|| line.into());
+        return (!is_workflow_command(line)).then(|| line.into());
     };
     match message.kind.as_str() {
         "apply_start" | "apply_progress" | "apply_complete" | "apply_errored" => {
@@ -140,7 +144,7 @@ pub(crate) struct Journal {
 impl Journal {
     pub fn read(lines: impl Iterator<Item = String>) -> Self {
         let mut journal = Self::default();
-        for line in lines {
+        for line in lines.filter(|line| !is_workflow_command(line)) {
             let json = Message::from_json(&line);
             journal.is_json |= json.is_some();
             if let Some(message) = json.or_else(|| Message::from_plain(&line)) {
@@ -202,7 +206,7 @@ impl Journal {
                 self.conclusion = None;
             }
             ("change_summary", _) if message.changes.operation == "plan" => {
-                self.conclusion = Some(Conclusion::Planned)
+                self.conclusion = Some(Conclusion::Planned);
             }
             ("change_summary", _) => self.conclusion = Some(Conclusion::Done),
             ("planned_change", "noop" | "read") => {}
@@ -341,6 +345,13 @@ mod tests {
             addresses(&Vec::from_iter(journal.unsaved(true))),
             ["a.b[0]"]
         );
+    }
+
+    #[test]
+    fn a_repetition_by_the_wrapper_is_ignored() {
+        let line = "::set-output name=stdout::a.b: Creating... [id=secret]";
+        assert_eq!(show_progress(line), None);
+        assert!(!Journal::read([line.to_owned()].into_iter()).has_begun);
     }
 
     #[test]

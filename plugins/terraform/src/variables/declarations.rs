@@ -16,7 +16,7 @@ pub(crate) struct Declarations {
     /// The attributes of each block, such as `type` and `default`.
     blocks: BTreeMap<String, Assignments>,
     /// False if a file could not be read, or if there is none, as in a directory of Terragrunt.
-    is_complete: bool,
+    pub is_complete: bool,
 }
 
 pub(super) static UNKNOWN: Declarations = Declarations {

@@ -136,6 +136,13 @@ fn renew_value(name: &str, old: &mut Value, new: &Value) {
                 }
             }
         }
+        (Value::Array(old_items), Value::Array(new_items))
+            if old_items.len() == new_items.len() =>
+        {
+            for (old_item, new_item) in old_items.iter_mut().zip(new_items) {
+                renew_value(name, old_item, new_item);
+            }
+        }
         (old, new) if is_credential(name, new) => old.clone_from(new),
         _ => {}
     }

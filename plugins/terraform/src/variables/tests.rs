@@ -97,7 +97,7 @@ fn only_credentials_and_listed_variables_are_renewed() {
     let values = |place: &str, login: &str| {
         json!({
             "region": place, "api_token": login, "aws_access_key_id": login, "pat": login,
-            "cloud": {"region": place, "password": login},
+            "clouds": [{"region": place, "password": login}],
             "credentials": {"project": place, "private_key": login},
         })
     };

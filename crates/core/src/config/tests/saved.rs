@@ -282,6 +282,18 @@ fn places_and_spellings_are_right_in_the_dialect_of_libyaml() {
 }
 
 #[test]
+fn changed_spellings_in_the_variables_of_a_module_are_reported() {
+    let found = problems(
+        "driver: {variables: {release: 1.10, size: 2}}\nprovisioner: {variables: {countries: [NO]}}\n",
+    );
+    let names: Vec<_> = found
+        .iter()
+        .filter_map(|problem| problem.rsplit(' ').next())
+        .collect();
+    assert_eq!(names, ["release", "countries"], "{found:?}");
+}
+
+#[test]
 fn files_with_a_similar_name_are_reported() {
     for name in [
         "kitchen.yaml",
