@@ -170,9 +170,7 @@ impl TryFrom<Value> for ClusterNetwork {
 impl Settings {
     /// The section of `cx`, checked as far as it can be without Vagrant.
     pub fn of(cx: &Context) -> Result<Self> {
-        let mut section = cx.section.written();
-        crate::arithmetic::compute_settings(&mut section.values);
-        let mut settings: Self = section.parse()?;
+        let mut settings: Self = cx.section.written().parse()?;
         // As in kitchen-vagrant, a key without a value switches these defaults off.
         for (key, value) in [
             ("vm_hostname", &mut settings.vm_hostname),
