@@ -1,6 +1,8 @@
 //! Computes numbers that are written as Ruby, such as `size: 10 * 1024`. kitchen-vagrant puts such text
 //! into the Vagrantfile as code. Here no text becomes code.
 
+use banquet_sdk::lenient::{self, Seconds};
+use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
 /// The keys in `customize` that take a number, or a map of numbers. In others, `2024-1` is a name.
@@ -19,14 +21,15 @@ const LONGEST_TEXT: usize = 200;
 /// Up to here, a float holds every integer exactly.
 const LARGEST_NUMBER: f64 = 9e15;
 
-/// Replaces the arithmetic in the driver's `settings` by its results.
-pub(crate) fn compute_settings(settings: &mut Map<String, Value>) {
-    if let Some(seconds) = settings.get_mut("boot_timeout") {
-        compute(seconds);
-    }
-    let Some(Value::Object(customize)) = settings.get_mut("customize") else {
-        return;
-    };
+pub(crate) fn read_seconds<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Seconds>, D::Error> {
+    let mut value = Value::deserialize(deserializer)?;
+    compute(&mut value);
+    lenient::from_value(value).map_err(serde::de::Error::custom)
+}
+
+pub(crate) fn compute_numeric_keys(customize: &mut Map<String, Value>) {
     for (key, value) in customize {
         match (key.trim_start_matches(':'), value) {
             ("createhd", Value::Array(disks)) => disks.iter_mut().for_each(compute_size),
@@ -184,10 +187,10 @@ mod tests {
     fn only_keys_of_numbers_are_computed() {
         let settings = |number: Value| {
             let disks = json!([{"filename": "1/2", "size": number}]);
-            json!({"boot_timeout": number, "box": "1/2", "customize": {"name": "2024-1", "memory": number, "createhd": disks}})
+            json!({"name": "2024-1", "memory": number, "createhd": disks})
         };
         let mut written = settings(json!("10 * 1024"));
-        compute_settings(written.as_object_mut().unwrap());
+        compute_numeric_keys(written.as_object_mut().unwrap());
         assert_eq!(written, settings(json!(10240)));
     }
 }

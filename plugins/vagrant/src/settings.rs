@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use crate::arithmetic;
 use crate::subnet::Subnet;
 
 /// Where packages of Chef go on a machine (kitchen-vagrant's `cache_directory`).
@@ -73,6 +74,7 @@ pub struct Settings {
     /// How Vagrant itself reaches the machine: `ssh` or `winrm`; default: `winrm` with that transport.
     pub communicator: Option<String>,
     /// Seconds that a machine may take to boot; default: Vagrant's, 300.
+    #[serde(deserialize_with = "arithmetic::read_seconds")]
     pub boot_timeout: Option<Seconds>,
     /// Variables for every login shell, `NAME=VALUE`, in `/etc/profile.d/kitchen.sh`.
     pub env: List<String>,
@@ -171,6 +173,7 @@ impl Settings {
     /// The section of `cx`, checked as far as it can be without Vagrant.
     pub fn of(cx: &Context) -> Result<Self> {
         let mut settings: Self = cx.section.written().parse()?;
+        arithmetic::compute_numeric_keys(&mut settings.customize);
         // As in kitchen-vagrant, a key without a value switches these defaults off.
         for (key, value) in [
             ("vm_hostname", &mut settings.vm_hostname),

@@ -45,9 +45,11 @@ async fn plugins_of_vagrant_and_the_switch_of_hyperv_are_configured() {
 }
 
 #[tokio::test]
-async fn the_size_of_a_disk_may_be_a_product() {
+async fn sizes_and_times_may_be_products() {
     let disk = json!({"filename": "data.vmdk", "size": "10 * 1024"});
-    let text = vagrantfile(&json!({"customize": {"createhd": disk}})).await;
+    let text =
+        vagrantfile(&json!({"boot_timeout": "10 * 60", "customize": {"createhd": disk}})).await;
+    assert!(text.contains("boot_timeout = 600"), "{text}");
     assert!(text.contains("\"--size\", 10240]"), "{text}");
 }
 
