@@ -281,8 +281,7 @@ impl Verifier for Busser {
         )
         .await;
         if sends_files(cx) {
-            let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
-            suites::send(cx, connection, &names).await?;
+            suites::send(cx, connection).await?;
         }
         let mut all = Vec::new();
         for (name, tool) in tools {

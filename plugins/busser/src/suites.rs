@@ -50,14 +50,13 @@ impl Selection {
     }
 }
 
-/// `tools` are the directories of the suite that have tests.
-fn select_files(cx: &Context, tools: &[&str]) -> Result<Selection> {
+fn select_files(cx: &Context) -> Result<Selection> {
     let is_imitated = !login::has_multisuites(cx);
     let helpers = cx.test_dir.join(HELPERS);
     let mut selection = Selection::default();
     for parent in [&helpers, &cx.tests()] {
         for path in list_directory(parent).unwrap_or_default() {
-            let is_wanted = *parent == helpers || tools.iter().any(|tool| path.ends_with(tool));
+            let is_wanted = *parent == helpers || TOOLS.iter().any(|tool| path.ends_with(tool));
             if !path.is_dir() || is_hidden(path.strip_prefix(parent).unwrap_or(&path)) {
                 selection.left_out.push(path);
             } else if is_wanted {
@@ -72,8 +71,8 @@ fn select_files(cx: &Context, tools: &[&str]) -> Result<Selection> {
     Ok(selection)
 }
 
-pub(crate) async fn send(cx: &Context, connection: &dyn Connection, tools: &[&str]) -> Result<()> {
-    let selection = select_files(cx, tools)?;
+pub(crate) async fn send(cx: &Context, connection: &dyn Connection) -> Result<()> {
+    let selection = select_files(cx)?;
     name_left_out(cx, "not sent, by the rules of Busser", &selection.left_out).await;
     let stage = Stage::new(&cx.kitchen_dir)?;
     for (name, source) in &selection.sent {
