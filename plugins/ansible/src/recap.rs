@@ -19,7 +19,7 @@ pub struct Recap {
     count: Option<u64>,
     /// Whether the last recap has a host that has failed or was never reached.
     has_failed_host: bool,
-    /// Whether a play began after the last failure, which `clear_host_errors` allows.
+    /// Whether a task began after the last failure. The recap can count one that was rescued or cleared.
     has_continued: bool,
     /// The patterns of plays that name no host and no group.
     unknown_patterns: Vec<String>,
@@ -45,12 +45,12 @@ impl Recap {
             self.in_error = false;
             let end = task.rfind(']').unwrap_or(task.len());
             self.task = task[..end].to_owned();
+            self.has_continued = !self.failures.is_empty();
         } else if line.starts_with("PLAY RECAP") {
             (self.in_error, self.in_recap) = (false, true);
             self.has_failed_host = false;
         } else if line.starts_with("PLAY [") {
             self.plays += 1;
-            self.has_continued = !self.failures.is_empty();
         } else if line == "skipping: no hosts matched" {
             self.plays_for_nobody += 1;
         } else if let Some((_, pattern)) = line.split_once("host pattern, ignoring:") {
@@ -136,11 +136,9 @@ impl Recap {
     }
 }
 
-/// Before Ansible 2.8, which added `rescued`, a rescued task counts as failed.
 fn is_failed_host(line: &str) -> bool {
     let has_any = |key| read_count(line, key).is_some_and(|count| count > 0);
-    (has_any("failed=") && line.contains(" rescued="))
-        || (has_any("unreachable=") && !has_any("ok="))
+    has_any("failed=") || (has_any("unreachable=") && !has_any("ok="))
 }
 
 /// The number after `key` in a line of the recap: `db : ok=2 changed=1 unreachable=0 failed=0`.
@@ -193,9 +191,8 @@ web                        : ok=1    changed=0    unreachable=0    failed=0    s
             ("PLAY RECAP **\ndb : ok=0 unreachable=1 failed=0", true),
             ("ERROR! no such handler", true),
             ("PLAY RECAP **\ndb : ok=2 failed=0 rescued=1", false),
-            ("PLAY RECAP **\ndb : ok=2 failed=1", false),
             (
-                "PLAY [next] **\nPLAY RECAP **\ndb : ok=2 failed=1 rescued=0",
+                "TASK [next] **\nPLAY RECAP **\ndb : ok=2 failed=1 rescued=0",
                 false,
             ),
         ] {

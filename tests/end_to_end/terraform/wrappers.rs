@@ -78,14 +78,16 @@ fn failures_count_without_their_exit_code() {
 #[test]
 #[ignore = "needs opentofu"]
 fn a_foreign_workspace_stays_although_its_refusal_has_no_exit_code() {
-    let project = project("client: ./wrapper", "").script("wrapper", HIDES_FAILURES);
-    by_hand(&project, &format!("workspace new {WORKSPACE}"));
-    by_hand(&project, "apply -auto-approve");
-    project
-        .kitchen("test")
-        .succeeds()
-        .prints("It stays as it is");
-    assert_eq!(resources(&project), [format!("{WORKSPACE}-first")]);
+    for wrapper in [HIDES_FAILURES, "#!/bin/sh\ntofu \"$@\" 2>&1 | tee log\n"] {
+        let project = project("client: ./wrapper", "").script("wrapper", wrapper);
+        by_hand(&project, &format!("workspace new {WORKSPACE}"));
+        by_hand(&project, "apply -auto-approve");
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints("It stays as it is");
+        assert_eq!(resources(&project), [format!("{WORKSPACE}-first")]);
+    }
 }
 
 #[test]

@@ -56,8 +56,16 @@ impl Transcript {
         lines.map(|line| String::from_utf8_lossy(&line).trim_end().into())
     }
 
+    /// Includes the errors that a wrapper has moved to standard output, as `2>&1 | tee` does.
     pub fn stderr(&self) -> String {
-        text::decode_lossy(&std::fs::read(&self.stderr).unwrap_or_default())
+        let is_error = |line: &str| line.starts_with("Error: ") || line.starts_with("Workspace \"");
+        let moved = self
+            .lines()
+            .skip_while(|line| !is_error(line))
+            .take_while(|line| !line.starts_with('{'));
+        let mut errors = text::decode_lossy(&std::fs::read(&self.stderr).unwrap_or_default());
+        errors.extend(moved.map(|line| format!("\n{line}")));
+        errors
     }
 
     fn stored_exit_code(&self) -> Option<i32> {
