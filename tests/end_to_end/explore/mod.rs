@@ -196,7 +196,7 @@ fn results_of_a_newer_kitchen_are_not_replaced() {
     let project = fixture().file(".kitchen/explore/last.json", newer);
     project
         .kitchen("explore --budget 1s")
-        .exits(20)
+        .exits(3)
         .complains("format 99");
     assert_eq!(project.read(".kitchen/explore/last.json"), newer);
 }
