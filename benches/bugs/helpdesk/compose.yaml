@@ -14,7 +14,7 @@ services:
   proxy:
     <<: *base
     command: haproxy -db -f /opt/proxy/haproxy.cfg
-    ports: ["127.0.0.1:18082:8080"]
+    ports: ["127.0.0.1:${PORT:-18082}:8080"]
     volumes: ["./proxy:/opt/proxy:ro"]
     healthcheck: {<<: *timing, test: [CMD, curl, -sf, "http://127.0.0.1:8080/alive"]}
     depends_on:

@@ -1,0 +1,38 @@
+"""Queries to PostgreSQL."""
+# mypy: disable-error-code="import-not-found, import-untyped"
+import functools
+import select
+import threading
+from typing import Any
+
+import psycopg2
+from psycopg2.extensions import POLL_OK, POLL_READ, set_wait_callback
+
+DSN = "host=db user=postgres sslmode=disable gssencmode=disable"
+TIMEOUT = 1.5
+Error = psycopg2.Error
+lock = threading.Lock()
+
+
+def wait(connection: psycopg2.extensions.connection) -> None:
+    """libpq has no read timeout, and a frozen server cannot enforce statement_timeout."""
+    while (state := connection.poll()) != POLL_OK:
+        read, write = ([connection], []) if state == POLL_READ else ([], [connection])
+        if not any(select.select(read, write, [], TIMEOUT)):
+            raise psycopg2.OperationalError("the database does not answer")
+
+
+set_wait_callback(wait)
+
+
+@functools.cache
+def connect() -> psycopg2.extensions.connection:
+    connection = psycopg2.connect(DSN)
+    connection.autocommit = True
+    return connection
+
+
+def query(sql: str, *values: str) -> Any:
+    with lock, connect().cursor() as cursor:
+        cursor.execute(sql, values)
+        return cursor.fetchall() if cursor.description else None
