@@ -80,6 +80,9 @@ pub struct Common {
     /// The value of `-C`, which suggested commands repeat.
     #[arg(from_global)]
     pub directory: Option<PathBuf>,
+    /// A kitchen file that the command itself has chosen.
+    #[arg(skip)]
+    pub file: Option<PathBuf>,
 }
 
 impl Common {

@@ -1,6 +1,6 @@
 //! The project that a command is about: configuration, matrix, plugins.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_core::config::{self, LoadOptions, Problem, Source};
@@ -280,6 +280,13 @@ fn show_printed<'a>(sources: impl Iterator<Item = &'a Arc<Source>>) {
     }
 }
 
+/// Whether the project in `root` has a kitchen file under one of the usual names.
+pub fn has_usual_file(root: &Path) -> bool {
+    ["kitchen.yml", ".kitchen.yml"]
+        .iter()
+        .any(|name| root.join(name).exists())
+}
+
 pub fn working_directory() -> Result<PathBuf, CliError> {
     std::env::current_dir()
         .map_err(|error| CliError::failed(Exit::Config, "find the working directory", error))
@@ -294,6 +301,7 @@ pub fn options(common: &Common) -> Result<SessionOptions, CliError> {
         mask::note(&format!("-----> {warning}"));
     }
     let tests = common.test_base_path.as_deref();
+    let usual = LoadOptions::new(&root, Environment::current());
     Ok(SessionOptions {
         registry: crate::registry::of_project(&root),
         program: std::env::current_exe().ok(),
@@ -302,7 +310,8 @@ pub fn options(common: &Common) -> Result<SessionOptions, CliError> {
             test_base_path: tests.and_then(|path| std::path::absolute(path).ok()),
             log_level: Some(format!("{level:?}").to_lowercase()),
             strict: common.strict,
-            ..LoadOptions::new(root, Environment::current())
+            project: common.file.clone().or(usual.project.clone()),
+            ..usual
         },
     })
 }

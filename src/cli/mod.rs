@@ -9,6 +9,7 @@ mod commands;
 mod completion;
 mod error;
 mod exit;
+mod exploration;
 mod faults;
 mod idle_options;
 mod loaded;

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::config::Problems;
-use banquet_core::explore::{self, Exploration, Options, Settings, Stack, Update};
+use banquet_core::explore::{
+    self, Concurrency, Exploration, Options, Settings, Severity, Stack, Update,
+};
 use banquet_core::matrix::Cluster;
 use banquet_core::plan::Command;
 use banquet_core::record::{EVENTS, Inbox, Provenance, Runs};
@@ -14,7 +16,7 @@ use banquet_core::run::{Control, Failure, Stop};
 use banquet_core::state::{Lock, unique_id};
 use banquet_sdk::names::RunId;
 use clap::builder::NonEmptyStringValueParser;
-use clap::{Args, ValueHint};
+use clap::{Args, ValueEnum, ValueHint};
 use clap_complete::engine::ArgValueCompleter;
 use futures::FutureExt;
 
@@ -32,6 +34,7 @@ use crate::report::{Format, Replay, put};
 pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
+  kitchen explore --check ./smoke --fail-on damage --concurrency=auto
   kitchen explore --url http://localhost:8080/orders
   kitchen explore web-debian-12                        its steps set it up, and its verifiers check it
 
@@ -48,7 +51,7 @@ pub struct Explore {
     /// COMMAND exits with 0 if the cluster works; it runs hundreds of times
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     check: Option<String>,
-    /// Check the cluster by requesting URL with curl; a status below 400 passes
+    /// Check the cluster by requesting URL with curl; an error status or a new redirect fails
     #[arg(long, conflicts_with = "check")]
     url: Option<String>,
     /// Run these commands on MEMBER, which then gets no faults
@@ -63,6 +66,9 @@ pub struct Explore {
     /// Stop at the first confirmed finding
     #[arg(short, long)]
     fail_fast: bool,
+    /// With `damage`, delays are listed and fail nothing [default: any]
+    #[arg(long, value_enum, value_name = "SEVERITY", hide_possible_values = true)]
+    fail_on: Option<FailOn>,
     /// Break only these members or services, separated by commas
     #[arg(long, value_name = "MEMBERS", value_delimiter = ',')]
     only: Vec<String>,
@@ -72,9 +78,9 @@ pub struct Explore {
     /// Keep the last results, and run the remaining experiments
     #[arg(long)]
     resume: bool,
-    /// Run N copies side by side, or one for each processor without N
-    #[arg(short, long, value_name = "N", num_args = 0..=1, require_equals = true, default_missing_value = "9999")]
-    concurrency: Option<usize>,
+    /// Run N copies side by side, or one for each processor without N; `=auto` follows the load
+    #[arg(short, long, value_name = "N", num_args = 0..=1, require_equals = true, default_missing_value = "9999", value_parser = concurrency)]
+    concurrency: Option<Concurrency>,
     /// Run only part N of M of the experiments
     #[arg(long, value_name = "N/M")]
     partition: Option<Part>,
@@ -98,6 +104,24 @@ pub struct Explore {
     html: Option<PathBuf>,
     #[command(flatten)]
     common: Common,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum FailOn {
+    Any,
+    Damage,
+}
+
+fn concurrency(text: &str) -> Result<Concurrency, &'static str> {
+    match text.parse() {
+        _ if text == "auto" => Ok(Concurrency::Auto),
+        Ok(ALL) => {
+            let processors = std::thread::available_parallelism().map_or(1, usize::from);
+            Ok(Concurrency::Fixed(processors))
+        }
+        Ok(count) => Ok(Concurrency::Fixed(count)),
+        Err(_) => Err("it must be a number or `auto`"),
+    }
 }
 
 fn positive_duration(text: &str) -> Result<Duration, String> {
@@ -154,7 +178,7 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
 fn lock_project() -> Result<Lock, CliError> {
     let kitchen = loaded::working_directory()?.join(".kitchen");
     let hint = "A project can have one exploration at a time.";
-    Lock::take(&kitchen, "explore", "explore", None)
+    Lock::take(&kitchen, explore::LOCK, "explore", None)
         .map_err(|it| CliError::new(Exit::Infrastructure, it.to_string(), [hint]))
 }
 
@@ -162,10 +186,7 @@ fn lock_project() -> Result<Lock, CliError> {
 fn open_stack(args: &Explore) -> Result<(Stack, Provenance), CliError> {
     let options = loaded::options(&args.common)?;
     let files = &options.configuration;
-    let has_file = files.project.is_some()
-        || ["kitchen.yml", ".kitchen.yml"]
-            .iter()
-            .any(|it| files.root.join(it).exists());
+    let has_file = files.project.is_some() || loaded::has_usual_file(&files.root);
     let (mut settings, mut cluster) = (Settings::default(), None);
     if let Some(name) = args.cluster.as_ref().filter(|_| !has_file) {
         return Err(CliError::usage(
@@ -236,11 +257,12 @@ fn override_settings(settings: &mut Settings, args: Explore) {
             .map(String::from)
             .collect();
     }
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    settings.concurrency = args
-        .concurrency
-        .map(|it| if it == ALL { processors } else { it })
-        .or(settings.concurrency);
+    settings.concurrency = args.concurrency.or(settings.concurrency);
+    let fail_on = args.fail_on.map(|word| match word {
+        FailOn::Any => Severity::Delay,
+        FailOn::Damage => Severity::Damage,
+    });
+    settings.fail_on = fail_on.or(settings.fail_on);
     settings.prepare = args.prepare.or(settings.prepare.take());
     settings.from = args.from.or(settings.from.take());
     settings.check_timeout = args.check_timeout.or(settings.check_timeout);

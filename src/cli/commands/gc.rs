@@ -12,6 +12,7 @@ use clap::Args;
 use crate::cli::args::{Common, duration};
 use crate::cli::error::{CliError, plugin};
 use crate::cli::exit::Exit;
+use crate::cli::exploration::Exploration;
 use crate::cli::loaded::{Loaded, note_newer_files};
 use crate::cli::runtime::runtime;
 use crate::cli::snapshots;
@@ -42,7 +43,17 @@ pub struct Gc {
 
 /// Lists what was left behind, or removes it.
 pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
-    let loaded = Loaded::read_for_removal(&gc.common)?;
+    let exploration = Exploration::find(&gc.common)?;
+    let stand_in = exploration.as_ref().filter(|found| !found.has_own_file);
+    if stand_in.is_some_and(|found| found.is_running) {
+        let message = "an exploration is running, and removes its machines when it ends";
+        return Err(CliError::new(
+            Exit::Infrastructure,
+            message,
+            ["Run `kitchen gc` after it."],
+        ));
+    }
+    let loaded = Loaded::read_for_removal(stand_in.map_or(&gc.common, |found| &found.common))?;
     let how = How {
         remove: gc.yes,
         all: gc.all,
@@ -88,6 +99,9 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         if let Outcome::Failed(error) = &row.outcome {
             exit = worse(exit, report_failure(gc, &shown(row), error));
         }
+    }
+    if let Some(exploration) = exploration.filter(|_| gc.yes && exit == Exit::Success) {
+        exploration.forget_if_empty(session)?;
     }
     Ok(exit)
 }

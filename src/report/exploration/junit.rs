@@ -56,12 +56,13 @@ fn status(results: &Exploration, trial: &Trial) -> TestCaseStatus {
             finding.message,
             describe_finding(finding, "kitchen").join("\n")
         );
-        with(NonSuccessKind::Failure, &text, finding.rule.word())
+        with(NonSuccessKind::Failure, &text, &finding.rule)
     } else if let Some(finding) = shown_by(&results.accepted, trial) {
         skipped(&format!("accepted: {}", finding.message))
     } else if trial.undecided.is_some() {
         skipped(&describe_trial(trial))
-    } else if trial.broken.is_empty() {
+    } else if trial.broken.is_empty() || shown_by(&results.unconfirmed, trial).is_none() {
+        // A delay that fails nothing is no reason to skip it.
         TestCaseStatus::success()
     } else {
         skipped(&format!("unconfirmed: {}", describe_trial(trial)))

@@ -1,5 +1,6 @@
-//! The reports of `kitchen explore`. `table` has the content that `text` and the HTML page share.
+//! The reports of `kitchen explore`. `table` and `delays` have the content that `text` and the HTML page share.
 
+pub(super) mod delays;
 pub(super) mod junit;
 pub(super) mod table;
 pub(crate) mod text;

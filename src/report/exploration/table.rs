@@ -2,46 +2,51 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banquet_core::explore::{Exploration, Fault, Finding, ServiceMap, Trial, Variation};
+use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, list_faults};
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
 
-pub const LEGEND: &str = "Seconds of outage / seconds from the end of the fault to the recovery.\nok: nothing failed. -: not tried, or not measured.\nA word in capitals is a broken rule. In parentheses, it is accepted or unconfirmed.";
+pub const LEGEND: &str = "Seconds of outage / seconds from the end of the fault to the recovery.\nok: nothing failed. -: not tried, or not measured.\nA word in capitals is a broken rule. In parentheses, it fails nothing.";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {
     pub corner: &'static str,
-    pub faults: &'static [Fault],
+    pub faults: Vec<&'static str>,
     pub rows: Vec<(&'a str, Vec<Option<&'a Trial>>)>,
 }
 
 /// The tables of members and of links. A cell has the brief experiment, unless only a variation broke a rule.
 pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
-    let kinds: [(_, &'static [Fault]); 2] =
-        [("member", &Fault::OF_MEMBERS), ("link", &Fault::OF_EDGES)];
-    let tables = kinds.map(|(corner, faults)| {
-        let trials = || {
-            results
-                .experiments
-                .iter()
-                .filter(|it| faults.contains(&it.fault))
-        };
-        let cell = |target: &str, fault: &Fault| {
-            let own = trials().filter(|it| {
-                it.target == target && it.fault == *fault && it.variation != Variation::Pair
+    let tables = [("member", false), ("link", true)].map(|(corner, of_links)| {
+        let faults = list_faults(of_links);
+        let mut trials: Vec<&Trial> = results.experiments.iter().collect();
+        trials.retain(|trial| faults.contains(&&*trial.fault));
+        let cell = |target: &str, fault: &str| {
+            let own = trials.iter().copied().filter(|trial| {
+                trial.target == target && trial.fault == fault && trial.variation != "pair"
             });
-            own.min_by_key(|it| (it.broken.is_empty(), it.variation != Variation::Brief))
+            own.min_by_key(|trial| (trial.broken.is_empty(), trial.variation != "brief"))
         };
-        let targets = BTreeSet::from_iter(trials().map(|it| it.target.as_str())).into_iter();
-        let rows =
-            targets.map(|target| (target, faults.iter().map(|it| cell(target, it)).collect()));
+        let mut targets: BTreeSet<&str> =
+            trials.iter().map(|trial| trial.target.as_str()).collect();
+        // A service without a fault has an empty row.
+        if !of_links && !trials.is_empty() {
+            targets.extend(results.not_covered.without_fault.iter().map(String::as_str));
+        }
+        let row = |target| {
+            (
+                target,
+                faults.iter().map(|fault| cell(target, fault)).collect(),
+            )
+        };
+        let rows = targets.into_iter().map(row).collect();
         Table {
             corner,
             faults,
-            rows: rows.collect(),
+            rows,
         }
     });
-    tables.into_iter().filter(|it| !it.rows.is_empty())
+    tables.into_iter().filter(|table| !table.rows.is_empty())
 }
 
 pub fn shown_by<'a>(findings: &'a [Finding], trial: &Trial) -> Option<&'a Finding> {
@@ -50,12 +55,12 @@ pub fn shown_by<'a>(findings: &'a [Finding], trial: &Trial) -> Option<&'a Findin
         .find(|it| it.shown_by.contains_key(&trial.name))
 }
 
-/// A broken rule is in capitals, or in parentheses if it is accepted or unconfirmed.
+/// A broken rule is in capitals, or in parentheses if it fails nothing.
 pub fn describe_cell(results: &Exploration, trial: &Trial) -> String {
     let seconds = |value: Option<f64>| value.map_or("-".into(), |it| format!("{it:.1}"));
     match trial.broken.first() {
-        Some(rule) if shown_by(&results.findings, trial).is_some() => rule.word().to_uppercase(),
-        Some(rule) => format!("({})", rule.word()),
+        Some(rule) if shown_by(&results.findings, trial).is_some() => rule.to_uppercase(),
+        Some(rule) => format!("({rule})"),
         None if trial.undecided.is_some() => "?".into(),
         None if !trial.noticed && (trial.outage.is_some() || trial.recovery.is_none()) => {
             "ok".into()
@@ -71,7 +76,12 @@ pub fn describe_trial(trial: &Trial) -> String {
     match (trial.outage, trial.recovery) {
         _ if !trial.broken.is_empty() => format!(
             "breaks {}",
-            Vec::from_iter(trial.broken.iter().map(|it| format!("`{}`", it.word()))).join(" and ")
+            trial
+                .broken
+                .iter()
+                .map(|rule| format!("`{rule}`"))
+                .collect::<Vec<_>>()
+                .join(" and ")
         ),
         (Some(_), _) if !trial.noticed => "ok".into(),
         (Some(outage), Some(recovery)) => {
@@ -88,6 +98,10 @@ pub fn describe_map(map: &ServiceMap) -> impl Iterator<Item = String> {
         let facts = [
             (!service.entrances.is_empty()).then(|| "entrance".into()),
             (service.members.len() > 1).then(|| format!("replicas {}", list(&service.members))),
+            service
+                .busiest
+                .as_ref()
+                .map(|_| "one does most of the work".into()),
             (!servers.is_empty()).then(|| format!("uses {}", list(&servers))),
         ];
         let facts = Vec::from_iter(facts.into_iter().flatten()).join("; ");
@@ -143,30 +157,55 @@ pub fn list_gaps(results: &Exploration) -> Vec<String> {
     lines
 }
 
-/// The findings under their headings.
+/// The findings under their headings. An unconfirmed delay is only in the table of delays.
 pub fn group_findings(results: &Exploration) -> impl Iterator<Item = (&'static str, &Finding)> {
-    let groups = [
-        ("Finding", &results.findings),
-        ("Accepted", &results.accepted),
-        ("Unconfirmed", &results.unconfirmed),
-    ];
-    groups
-        .into_iter()
-        .flat_map(|(kind, findings)| findings.iter().map(move |it| (kind, it)))
+    let failing = results.findings.iter().map(|finding| ("Finding", finding));
+    let accepted = results.accepted.iter().map(|finding| ("Accepted", finding));
+    let unconfirmed = results
+        .unconfirmed
+        .iter()
+        .filter(|finding| finding.severity() == Severity::Damage || finding.doubt.is_some());
+    failing
+        .chain(accepted)
+        .chain(unconfirmed.map(|finding| ("Unconfirmed", finding)))
 }
 
+pub fn describe_severity(finding: &Finding) -> &'static str {
+    match finding.severity() {
+        Severity::Damage => "damage",
+        Severity::Delay => "delay",
+    }
+}
+
+/// The result, and how much was covered.
 pub fn headline(results: &Exploration) -> String {
     if results.experiments.is_empty() {
         return "No experiment ran".into();
     }
-    let findings = match results.findings.len() {
+    let all = &results.findings;
+    let delays = all
+        .iter()
+        .filter(|finding| finding.severity() == Severity::Delay)
+        .count();
+    let findings = match all.len() {
         0 if results.accepted.is_empty() => "No finding".into(),
         0 => "No new finding".into(),
-        count => count_of(count, "finding"),
+        count if delays == 0 => count_of(count, "finding"),
+        count if delays == count => format!("{} (no damage)", count_of(count, "finding")),
+        count => format!(
+            "{} ({} with damage)",
+            count_of(count, "finding"),
+            count - delays
+        ),
     };
+    let done = results.experiments.len();
+    let planned = done + results.not_covered.not_run.len();
+    let hit = results.list_hit_services().len();
+    let chosen = hit + results.not_covered.without_fault.len();
     format!(
-        "{findings} in {}",
-        count_of(results.experiments.len(), "experiment")
+        "{findings} in {done} of {}, on {hit} of {}",
+        count_of(planned, "experiment"),
+        count_of(chosen, "service")
     )
 }
 

@@ -1,8 +1,9 @@
 //! An exploration on the terminal.
 
-use banquet_core::explore::{Exploration, Finding, Update};
+use banquet_core::explore::{Exploration, Finding, Severity, Update};
 use banquet_core::verdict::duration;
 
+use super::delays;
 use super::table::{self, Table};
 use crate::report::text::{elapsed, safe};
 
@@ -56,6 +57,14 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
     let gaps = table::list_gaps(results);
     if !gaps.is_empty() {
         blocks.push(block(HEADING, "Not covered", gaps));
+    }
+    let delays = delays::list_rows(results);
+    if !delays.is_empty() {
+        let rows = delays.iter().map(|row| row.cells().into());
+        let head = delays::TITLES.map(String::from).into();
+        let mut lines = align(&[head].into_iter().chain(rows).collect::<Vec<_>>());
+        lines.push(delays::LEGEND.into());
+        blocks.push(block(HEADING, "Delays", lines));
     }
     for (index, (kind, finding)) in table::group_findings(results).enumerate() {
         blocks.push(if index < results.findings.len() {
@@ -114,14 +123,23 @@ pub fn report(results: &Exploration, program: &str) -> String {
 }
 
 pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
-    let mut lines = Vec::from_iter(finding.logs.iter().map(|it| format!("  {it}")));
-    let experiments = Vec::from_iter(finding.shown_by.keys().map(|it| format!("`{it}`")));
+    let mut lines = Vec::new();
+    // The lines of a cluster that only waits say nothing.
+    if finding.severity() == Severity::Damage {
+        lines.extend(finding.logs.iter().map(|line| format!("  {line}")));
+        lines.extend(Some(finding.hint.clone()).filter(|hint| !hint.is_empty()));
+    }
+    let experiments: Vec<String> = finding
+        .shown_by
+        .keys()
+        .map(|name| format!("`{name}`"))
+        .collect();
     lines.extend([
-        finding.hint.clone(),
+        format!("Severity:  {}", table::describe_severity(finding)),
         format!("Shown by:  {}", table::list(&experiments)),
         format!("Reproduce: {}", finding.reproduce_command(program)),
         format!(
-            "To accept it, and any other finding that fits, add {} to `accept` of `explore` in kitchen.yml.",
+            "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
             finding.accept
         ),
     ]);
@@ -129,7 +147,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
 }
 
 fn title(kind: &str, finding: &Finding) -> String {
-    format!("{kind} ({}): {}", finding.rule.word(), finding.message)
+    format!("{kind} ({}): {}", finding.rule, finding.message)
 }
 
 fn block(marker: &str, title: &str, lines: impl IntoIterator<Item = String>) -> String {
@@ -145,7 +163,7 @@ fn block(marker: &str, title: &str, lines: impl IntoIterator<Item = String>) -> 
 
 /// The lines of a table, and an empty one.
 fn draw(results: &Exploration, table: &Table<'_>) -> Vec<String> {
-    let head = std::iter::once(table.corner).chain(table.faults.iter().map(|it| it.word()));
+    let head = std::iter::once(table.corner).chain(table.faults.iter().copied());
     let mut rows = vec![Vec::from_iter(head.map(String::from))];
     for (target, cells) in &table.rows {
         let cells = cells
@@ -153,15 +171,19 @@ fn draw(results: &Exploration, table: &Table<'_>) -> Vec<String> {
             .map(|it| it.map_or("-".into(), |it| table::describe_cell(results, it)));
         rows.push(std::iter::once(target.to_string()).chain(cells).collect());
     }
-    let widths = Vec::from_iter(
-        (0..rows[0].len()).map(|column| rows.iter().map(|it| it[column].len()).max().unwrap_or(0)),
-    );
-    let lines = rows.iter().map(|row| {
-        String::from_iter(
-            row.iter()
-                .zip(&widths)
-                .map(|(text, width)| format!("{text:width$}  ")),
-        )
-    });
-    lines.chain([String::new()]).collect()
+    let mut lines = align(&rows);
+    lines.push(String::new());
+    lines
+}
+
+fn align(rows: &[Vec<String>]) -> Vec<String> {
+    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
+    let pad = |row: &Vec<String>| {
+        let cells = row.iter().zip(&widths);
+        cells
+            .map(|(text, width)| format!("{text:width$}  "))
+            .collect()
+    };
+    rows.iter().map(pad).collect()
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use banquet_core::explore::{Exploration, Finding, ServiceMap, Trial};
+use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial};
 use banquet_core::record;
 use banquet_core::run::EventKind;
 use banquet_core::timeline::traffic::FlowTotal;
@@ -15,6 +15,7 @@ use super::beats::Plots;
 use super::markup::{Clock, Text, result_class, section, took};
 use super::observations::{Observations, Tracks};
 use super::{document, timeline, traffic};
+use crate::report::exploration::delays;
 use crate::report::exploration::table::{self, Table};
 use crate::report::replay::Replay;
 
@@ -42,8 +43,9 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                 }
                 main {
                     @for (index, (kind, finding)) in table::group_findings(results).enumerate() {
-                        (page.finding(kind, finding, index >= results.findings.len()))
+                        (page.finding(kind, finding, index >= results.findings.len() || finding.severity() == Severity::Delay))
                     }
+                    @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
                     (section("table", "Members and faults", page.tables()))
                     (section("map", "Map", page.map()))
                     (section("gaps", "Not covered", bullets(table::list_gaps(results))))
@@ -114,11 +116,35 @@ impl Page<'_> {
         html! {
             article.failure.minor[is_minor] {
                 h3 { (Text(&finding.message)) }
-                p.where { (kind) span.cause { (finding.rule.word()) } " " (Text(&finding.hint)) }
+                p.where { (kind) span.cause { (Text(&finding.rule)) ", " (table::describe_severity(finding)) } " " (Text(&finding.hint)) }
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
                 p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }
             }
+        }
+    }
+
+    fn delays(&self) -> Markup {
+        let link = |name: &str| {
+            let mut trials = self.results.experiments.iter();
+            self.link(trials.find(|trial| trial.name == name)?)
+        };
+        html! {
+            div.wide {
+                table {
+                    thead { tr { @for title in delays::TITLES { th scope="col" { (title) } } } }
+                    tbody {
+                        @for row in delays::list_rows(self.results) {
+                            @let [rule, lost, longest, experiment] = row.cells();
+                            tr {
+                                td { (Text(&rule)) } td { (Text(&lost)) } td { (longest) }
+                                td { a href=[link(&row.longest.experiment)] { (Text(&experiment)) } }
+                            }
+                        }
+                    }
+                }
+            }
+            p.legend { (delays::LEGEND) }
         }
     }
 
@@ -128,7 +154,7 @@ impl Page<'_> {
             @for Table { corner, faults, rows } in table::tables(self.results) {
                 div.wide.faults {
                     table {
-                        thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (fault.word()) } } } }
+                        thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (fault) } } } }
                         tbody {
                             @for (target, cells) in rows {
                                 tr { th scope="row" { (Text(target)) } @for cell in cells { td { (self.cell(cell)) } } }

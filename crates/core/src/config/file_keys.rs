@@ -16,6 +16,8 @@ pub(crate) const TOP: &[Key] = keys! {
     explore: Object(EXPLORE);
     /// Tests one cluster of another file with other steps. Reproducers of `kitchen explore` use it.
     based_on: Object(BASED_ON);
+    /// The version of a file that `kitchen explore` wrote. A kitchen refuses a later one.
+    reproducer_format: Count;
     /// Another name of `multisuites`.
     supersuites: List(&Ref("Multisuite"));
     /// Settings of the program itself.
@@ -90,6 +92,9 @@ const BASED_ON: &[Key] = keys! {
     platform: Text, required;
     /// The number of its own steps that run first.
     after: Count, default "all";
+    /// In place of `after`: its steps before the first fault or `destroy` run first, and must include
+    /// steps with these names or texts, in this order.
+    setup: List(&Text);
     /// Changes to its key `compose`.
     compose: Object(COMPOSE_KEYS);
     /// The steps that follow.
@@ -103,12 +108,18 @@ const EXPLORE: &[Key] = keys! {
     prepare: Text;
     /// A command that exits with 0 if the cluster works. It runs hundreds of times.
     check: Text, default "the `verify` steps";
-    /// In place of `check`: a URL that must answer with a status below 400.
+    /// In place of `check`: a URL that must answer with a status below 400. A redirect fails, unless the new cluster redirects too.
     url: Text;
     /// The member that runs `prepare` and the check.
     from: Text, default "the workstation";
     /// Time limit of the check before any fault.
     check_timeout: DURATION, default "60s";
+    /// Time in which the check may fail on new machines.
+    start_timeout: DURATION, default "5m, or ten times the limit of `recovers` if that is less";
+    /// With `damage`, delays are listed, and fail nothing.
+    fail_on: Either(&[Word("any"), Word("damage")]), default "any";
+    /// A failure that lasts for this time is damage, and not a delay.
+    damage_after: DURATION, default "2m, or less if a rule has a lower limit than its default";
     /// No experiment begins after this time.
     budget: DURATION, default "15m";
     /// Whether the first confirmed finding ends the exploration.
@@ -117,8 +128,8 @@ const EXPLORE: &[Key] = keys! {
     only: NAMES, default "all";
     /// Decides the order of the variations.
     seed: Count, default "1";
-    /// The number of copies that run side by side.
-    concurrency: Count, default "1";
+    /// The number of copies that run side by side. With `auto`, it follows the load, and each copy has the host ports for itself.
+    concurrency: Either(&[Type::Count, Word("auto")]), default "1";
     /// The members that the check asks directly.
     entrance: NAMES, default "measured";
     /// Members that stand in for each other, by a name for each group.

@@ -22,6 +22,7 @@ pub(crate) mod node;
 mod options;
 mod problem;
 mod report;
+pub(crate) mod reproducer;
 mod secrets;
 mod snippet;
 mod source;
@@ -129,6 +130,7 @@ fn assembled(
     let report = report::read(&tree, &layers.sources, problems);
     let declared = secrets::read(&layers.raw, &layers.sources, problems);
     let log_level = kitchen("log_level").or_else(|| options.log_level.clone());
+    reproducer::check_format(&layers, problems);
     based_on::change_compose(&mut tree);
     compose::expand(
         &mut tree,

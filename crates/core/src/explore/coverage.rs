@@ -1,83 +1,179 @@
 //! The conclusions from all experiments together: single points of failure, and gaps.
 
-use super::experiment::{Fault, Variation};
-use super::results::{Exploration, Trial};
+use std::collections::BTreeSet;
+
+use super::experiments::experiment::Effect;
+use super::results::{Exploration, Service, Severity, Trial};
+use super::rules::FAILS_OVER;
+use super::scenarios;
 use super::stack::Stack;
+use crate::event::{Cause, Failure};
 use crate::matrix::{WarningCode, WeakPass};
+
+/// One outage can meet a cluster that has a problem of its own.
+const LEAST_OUTAGES: usize = 2;
 
 impl Exploration {
     /// Adds the results of another part of `--partition`.
     #[must_use]
     pub fn join(mut self, other: Self) -> Self {
-        for finding in other.findings {
-            match self.findings.iter_mut().find(|it| it.explains(&finding)) {
-                Some(known) => known.shown_by.extend(finding.shown_by),
-                None => self.findings.push(finding),
+        for mut finding in other.findings {
+            if let Some(known) = self
+                .findings
+                .iter_mut()
+                .find(|known| known.explains(&finding))
+            {
+                known.absorb(&finding);
+                continue;
             }
+            let harsher: Vec<_> = self
+                .findings
+                .extract_if(.., |known| finding.explains(known))
+                .collect();
+            for known in &harsher {
+                finding.absorb(known);
+            }
+            self.findings.push(finding);
         }
+        self.findings
+            .sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
         self.accepted.extend(other.accepted);
         self.unconfirmed.extend(other.unconfirmed);
+        self.delays.extend(other.delays);
         self.experiments.extend(other.experiments);
         self.not_covered.not_run.extend(other.not_covered.not_run);
         self.not_covered
             .unsupported
             .extend(other.not_covered.unsupported);
-        self.warnings.retain(|_| !other.warnings.is_empty());
-        (self.error, self.seconds) = (self.error.or(other.error), self.seconds.max(other.seconds));
+        self.not_covered
+            .without_fault
+            .extend(other.not_covered.without_fault);
+        self.error = self.error.or(other.error);
+        self.seconds = self.seconds.max(other.seconds);
         if self.map.services.is_empty() || other.map.edges.len() > self.map.edges.len() {
             self.map = other.map;
         }
         classify_members(&mut self);
+        self.warnings
+            .retain(|warning| other.warnings.iter().any(|same| same.code == warning.code));
+        if self.warnings.is_empty() {
+            self.warnings.extend(warn_of_untouched(&self));
+        }
         self
+    }
+
+    /// The services that have had a fault of their own.
+    pub fn list_hit_services(&self) -> BTreeSet<&String> {
+        let of_members = scenarios::list_faults(false);
+        let decided = self
+            .experiments
+            .iter()
+            .filter(|trial| trial.undecided.is_none());
+        let trials = decided.filter(|trial| of_members.contains(&&*trial.fault));
+        // Trials of release d0ead41d have only their target.
+        let names: BTreeSet<&String> = trials
+            .flat_map(|trial| trial.services.iter().chain([&trial.target]))
+            .collect();
+        let is_hit = |service: &&Service| {
+            names.contains(&service.name)
+                || service.members.iter().any(|member| names.contains(member))
+        };
+        self.map
+            .services
+            .iter()
+            .filter(is_hit)
+            .map(|service| &service.name)
+            .collect()
     }
 }
 
 pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
     classify_members(results);
-    results.warnings = Vec::from_iter(find_weakness(results, stack));
+    if results.error.is_none() && results.findings.is_empty() {
+        results.error = results.unconfirmed.iter().find_map(|finding| {
+            let doubt = finding.doubt.as_ref()?;
+            let failure = Failure::new(
+                Cause::Converge,
+                format!("a rule was broken, and its confirmation could not run: {doubt}"),
+            );
+            Some(failure.hint(&finding.message).hint(format!(
+                "Run its test yourself: {}",
+                finding.reproduce_command("kitchen")
+            )))
+        });
+    }
+    results.warnings = find_weakness(results, stack).into_iter().collect();
 }
 
 fn classify_members(results: &mut Exploration) {
-    let outages = |target: &str| {
-        let is_outage = |it: &&Trial| {
-            it.target == target
-                && it.survived.is_some()
-                && !matches!(it.variation, Variation::Pair | Variation::InTurn)
-        };
-        Vec::from_iter(results.experiments.iter().filter(is_outage))
-    };
-    let is_vital = |member: &&String| {
-        // The check may still reach a member that is isolated from the others.
-        let mut losses = outages(member)
-            .into_iter()
-            .filter(|it| it.fault != Fault::Isolate)
-            .peekable();
-        losses.peek().is_some() && losses.all(|it| it.survived == Some(false))
-    };
-    let is_unnoticed = |service: &&String| {
-        !outages(service).is_empty()
-            && results
-                .experiments
-                .iter()
-                .all(|it| it.target != **service || !it.noticed || it.variation == Variation::Pair)
-    };
-    let services = || results.map.services.iter();
-    results.single_points_of_failure = services()
-        .flat_map(|it| &it.members)
-        .filter(is_vital)
-        .cloned()
+    let services = &results.map.services;
+    let vital = services
+        .iter()
+        .filter_map(|service| find_single_point(results, service))
         .collect();
-    results.not_covered.unnoticed = services()
-        .map(|it| &it.name)
+    let is_unnoticed = |service: &&Service| {
+        let mut outages = list_outages(results, &service.name).peekable();
+        let mut own = results
+            .experiments
+            .iter()
+            .filter(|trial| trial.target == service.name && trial.services.len() < 2);
+        outages.peek().is_some() && own.all(|trial| !trial.noticed)
+    };
+    let unnoticed = services
+        .iter()
         .filter(is_unnoticed)
-        .cloned()
+        .map(|service| service.name.clone())
         .collect();
+    let hit: BTreeSet<String> = results.list_hit_services().into_iter().cloned().collect();
+    results.single_points_of_failure = vital;
+    results.not_covered.unnoticed = unnoticed;
+    results
+        .not_covered
+        .without_fault
+        .retain(|service| !hit.contains(service));
+}
+
+/// The trials in which the check ran while only `target` was off.
+fn list_outages<'a>(results: &'a Exploration, target: &'a str) -> impl Iterator<Item = &'a Trial> {
+    results.experiments.iter().filter(move |trial| {
+        let mut scenarios = scenarios::ALL.iter();
+        let is_off = scenarios.any(|scenario| {
+            scenario.fault == trial.fault && scenario.effect == Effect::SwitchesOff
+        });
+        trial.target == target && is_off && trial.services.len() < 2 && trial.survived.is_some()
+    })
+}
+
+/// A brief outage does not show that no other member would take over.
+fn find_single_point(results: &Exploration, service: &Service) -> Option<String> {
+    if let [member] = &service.members[..] {
+        let outages: Vec<&Trial> = list_outages(results, member).collect();
+        let is_shown = outages.len() >= LEAST_OUTAGES
+            && outages.iter().all(|trial| trial.survived == Some(false));
+        return (is_shown && !service.has_lookalike).then(|| member.clone());
+    }
+    let mut known = results.findings.iter().chain(&results.accepted);
+    let finding = known.find(|finding| {
+        finding.confirmed
+            && finding.rule == FAILS_OVER.word
+            && finding.severity() == Severity::Damage
+            && finding.causes.contains(&service.name)
+    })?;
+    // Another replica may have that role in the next cluster.
+    match &finding.members[..] {
+        [member] => Some(member.clone()),
+        _ => service.busiest.clone(),
+    }
 }
 
 fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
     let (code, message, help) = if results.error.is_some() {
         return None;
-    } else if results.experiments.iter().all(|it| it.undecided.is_some()) {
+    } else if results
+        .experiments
+        .iter()
+        .all(|trial| trial.undecided.is_some())
+    {
         (
             WarningCode::FaultNotTried,
             "no experiment has a result",
@@ -89,14 +185,37 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
             "only health checks and ports were asked. That proves little: they pass with lost data, dead connections and hanging requests",
             "Give a command that uses the whole system with `--check`, or a page with `--url`.",
         )
-    } else if results.findings.is_empty() && !results.experiments.iter().any(|it| it.noticed) {
+    } else if results.findings.is_empty()
+        && !results.experiments.iter().any(|trial| trial.noticed)
+        && results.not_covered.without_fault.is_empty()
+    {
         (
             WarningCode::CheckNeverFailed,
             "the check never failed, whatever was broken",
             "Let it use these members, and exit with an error if the answer is wrong.",
         )
     } else {
-        return None;
+        return warn_of_untouched(results);
     };
     Some(WeakPass::new(code, &[], message.into(), help))
+}
+
+fn warn_of_untouched(results: &Exploration) -> Option<WeakPass> {
+    let services: Vec<&str> = results
+        .not_covered
+        .without_fault
+        .iter()
+        .map(String::as_str)
+        .collect();
+    if services.is_empty() || !results.findings.is_empty() {
+        return None;
+    }
+    let message = format!("the budget ended before a fault of {}", services.join(", "));
+    let help = "Raise `--budget`, use `--concurrency=auto`, or choose services with `--only`.";
+    Some(WeakPass::new(
+        WarningCode::FaultNotTried,
+        &[],
+        message,
+        help,
+    ))
 }

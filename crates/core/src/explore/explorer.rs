@@ -1,211 +1,131 @@
-//! The loop of an exploration: each copy takes the next experiment, and confirms what that shows.
+//! The loop of an exploration: each copy confirms a suspicion, or else runs the next experiment.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
+use std::time::Duration;
 
-use banquet_sdk::wording::time;
 use futures::future::join_all;
-use tokio::time::Instant;
+use tokio::sync::Notify;
 
-use super::baseline::{self, Baseline};
-use super::catalog::hash;
-use super::confirmation::Investigator;
-use super::coverage::conclude;
-use super::experiment::Experiment;
-use super::lab::Lab;
-use super::observation::Observation;
-use super::record::Record;
-use super::results::Exploration;
-use super::resume::initial_results;
-use super::schedule;
-use super::script::{Role, Writer};
-use super::shared::{Options, Shared, Update};
-use super::stack::Stack;
-use super::symptom::{Symptom, find_disturbance, find_symptoms, summarize};
-use super::template::CURRENT_FILE;
+use super::baseline::Baseline;
+use super::copies::Copies;
+use super::experiments::experiment::{Effect, Experiment};
+use super::experiments::schedule::Schedule;
+use super::experiments::script::Phase;
+use super::experiments::writer::Writer;
+use super::findings::confirmation::confirm;
+use super::findings::judge::{Symptom, find_symptoms, summarize};
+use super::findings::register::{Register, Suspicion};
+use super::hash::hash;
+use super::lab::copy::{Lab, Observation};
+use super::results::Severity;
+use super::rules::rule::Purpose;
+use super::shared::{Shared, Update};
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
-use crate::verdict::text::count_of;
 
-const MAX_COPIES: usize = 32;
 /// After so many experiments in a row without a result, more would be in vain.
 const MAX_UNDECIDED: usize = 3;
+/// If the check fails some time after a fault, its reproducer watches for this long.
+const LATE_AFTERMATH: Duration = Duration::from_secs(30);
 
-/// Explores `stack`, and removes its machines. The results are masked.
-///
-/// # Errors
-/// It could not begin. Later failures are in the results.
-pub async fn explore(
-    stack: &Stack,
-    options: &Options,
-    report: &dyn Fn(Update<'_>),
-) -> Result<Exploration, Failure> {
-    let shared = Shared {
-        stack,
-        options,
-        report,
-        started: Instant::now(),
-        results: initial_results(stack, options)?.into(),
-        record: Record::begin(stack, &options.id, &options.records, options.part)?.into(),
-        ending: options.stop.soon.child_token(),
-    };
-    report(Update::Phase(format!(
-        "Starting {}. The budget is {}.",
-        stack.cluster.name,
-        time(stack.settings.budget())
-    )));
-    if options.resume {
-        let kept = shared.results.borrow();
-        shared.note(format!(
-            "Resuming with {} and {} of the last run. They are not tested again, even if you have changed the code.",
-            count_of(kept.experiments.len(), "experiment"),
-            count_of(kept.findings.len(), "finding"),
-        ));
-    }
-    let labs = Vec::from_iter((0..count_copies(&shared)).map(|number| Lab::new(&shared, number)));
-    let mut error = match baseline::measure(&shared, &labs[0]).await {
-        Ok(baseline) => Explorer::new(&shared, baseline).run(&labs).await.err(),
-        Err(failure) => Some(failure),
-    };
-    report(Update::Phase("Removing the machines".into()));
-    match join_all(labs.iter().map(Lab::destroy))
-        .await
-        .into_iter()
-        .find_map(Result::err)
-    {
-        // It describes no machine any more.
-        None => drop(std::fs::remove_file(stack.root().join(CURRENT_FILE))),
-        Some(failure) => error
-            .get_or_insert(Failure {
-                hints: Vec::new(),
-                ..failure.clone()
-            })
-            .hints
-            .extend(failure.hints.last().cloned()),
-    }
-    Ok(finish(&shared, error))
+enum Job {
+    Confirm(Box<Suspicion>),
+    Try(Box<Experiment>),
 }
 
-/// Draws the conclusions, and completes the record.
-fn finish(shared: &Shared<'_>, error: Option<Failure>) -> Exploration {
-    let mut results = shared.results.take();
-    results.error = error;
-    conclude(&mut results, shared.stack);
-    if let Some(weakness) = results.warnings.first().filter(|_| shared.options.gate) {
-        results.error = Some(Failure::new(
-            Cause::Verify,
-            format!("a gate allows no weak pass: {}", weakness.code),
-        ));
-    }
-    shared.results.replace(results);
-    let (stored, mut results) = (shared.store(), shared.results.take());
-    let stored = stored.and_then(|()| {
-        let mut record = shared.record.borrow_mut();
-        record.finish(&results, shared.started.elapsed())
-    });
-    if let Err(error) = stored {
-        results
-            .error
-            .get_or_insert(Failure::from(error).prefixed("store the results"));
-    }
-    results
-}
-
-fn count_copies(shared: &Shared<'_>) -> usize {
-    let wanted = shared
-        .stack
-        .settings
-        .concurrency
-        .unwrap_or(1)
-        .clamp(1, MAX_COPIES);
-    let Some(reason) = shared.stack.obstacle_to_copies().filter(|_| wanted > 1) else {
-        return wanted;
-    };
-    shared.note(format!("The experiments run in turn, because {reason}."));
-    1
-}
-
-struct Explorer<'a> {
+pub(super) struct Explorer<'a> {
     shared: &'a Shared<'a>,
     writer: Writer<'a>,
-    investigator: Investigator<'a>,
+    register: Register<'a>,
+    copies: &'a Copies<'a>,
     topology: RefCell<Topology>,
-    /// The experiments that a copy has begun, or that belong to other parts.
+    /// The experiments that a copy has begun.
     taken: RefCell<HashSet<String>>,
+    /// Those that belong to other parts.
+    foreign: HashSet<String>,
+    /// Those that have had no result once.
+    repeated: RefCell<HashSet<String>>,
+    /// The number of copies that have a job, which may lead to new ones.
+    busy: Cell<usize>,
+    changed: Notify,
 }
 
 impl<'a> Explorer<'a> {
-    fn new(shared: &'a Shared<'a>, baseline: Baseline<'a>) -> Self {
-        let Baseline {
-            writer,
-            topology,
-            usual_lines,
-        } = baseline;
-        let explorer = Self {
+    pub fn new(shared: &'a Shared<'a>, baseline: Baseline<'a>, copies: &'a Copies<'a>) -> Self {
+        let mut explorer = Self {
             shared,
-            writer,
-            investigator: Investigator {
-                shared,
-                writer,
-                usual_lines,
-            },
-            topology: topology.into(),
+            writer: baseline.writer,
+            register: Register::new(shared, baseline.writer, baseline.usual_lines),
+            copies,
+            topology: baseline.topology.into(),
             taken: RefCell::default(),
+            foreign: HashSet::new(),
+            repeated: RefCell::default(),
+            busy: 0.into(),
+            changed: Notify::new(),
         };
         explorer.update_map();
         // Experiments that appear later stay with the part that discovers them.
         if let Some((number, of)) = shared.options.part {
-            let names = explorer.list_open().into_iter().map(|it| it.name());
-            explorer
-                .taken
-                .borrow_mut()
-                .extend(names.filter(|it| hash(it) as usize % of != number - 1));
+            let names = explorer
+                .schedule()
+                .open
+                .into_iter()
+                .map(|experiment| experiment.name());
+            explorer.foreign = names
+                .filter(|name| hash(name) as usize % of != number - 1)
+                .collect();
         }
         explorer
     }
 
-    async fn run(&self, labs: &[Lab<'_>]) -> Result<(), Failure> {
+    pub async fn run(&self, labs: &[Lab<'_>]) -> Result<(), Failure> {
         (self.shared.report)(Update::Mapped(&self.shared.results.borrow().map));
-        if let Some(count) =
-            schedule::count_excess(&self.list_open(), &self.shared.stack.settings, labs.len())
-        {
-            self.shared.note(format!("The budget is too short for the {count} brief experiments. To cover more, use `--budget`, `--only` or `--partition`."));
-        }
-        let work = labs.iter().map(|lab| async {
-            self.work(lab, labs.len())
-                .await
-                .inspect_err(|_| self.shared.ending.cancel())
+        let schedule = self.schedule();
+        self.copies
+            .advise_on_budget(schedule.open.len(), schedule.least_time());
+        let workers = labs.iter().map(|lab| async {
+            let result = self.work(lab).await;
+            self.changed.notify_waiters();
+            result.inspect_err(|_| self.shared.ending.cancel())
         });
-        let mut failures = join_all(work).await.into_iter().filter_map(Result::err);
-        let open = self.list_open().iter().map(Experiment::name).collect();
-        self.shared.results.borrow_mut().not_covered.not_run = open;
+        let results = tokio::select! {
+            biased;
+            results = join_all(workers) => results,
+            never = self.copies.follow_load(&self.changed) => match never {},
+        };
+        self.note_open();
         if self.shared.options.stop.soon.is_cancelled() {
             return Err(
                 Failure::interrupted().hint("The same command with `--resume` goes on from here.")
             );
         }
+        let mut failures = results.into_iter().filter_map(Result::err);
         failures
-            .find(|it| it.cause != Cause::Interrupted)
+            .find(|failure| failure.cause != Cause::Interrupted)
             .map_or(Ok(()), Err)
     }
 
-    async fn work(&self, lab: &Lab<'_>, copies: usize) -> Result<(), Failure> {
-        while let Some(experiment) = self.choose_next(copies) {
-            if !lab.is_healthy.get() {
-                match baseline::set_up(lab, self.writer, "new machines").await {
-                    // Under other names or beside a twin, a cluster may not work at all.
-                    Err(failure) if !lab.is_first() && failure.cause != Cause::Interrupted => {
-                        self.shared
-                            .note(format!("A copy takes no part: {}", failure.message));
-                        break;
-                    }
-                    result => result?,
-                };
+    async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
+        while !self.shared.ending.is_cancelled() {
+            let job = self
+                .copies
+                .may_work(lab)
+                .then(|| self.take_job(lab))
+                .flatten();
+            let Some(job) = job else {
+                // The first copy takes any job, so it is the last one to end.
+                if self.busy.get() == 0 && (lab.number == 0 || self.is_finished()) {
+                    break;
+                }
+                self.changed.notified().await;
                 continue;
-            }
-            self.taken.borrow_mut().insert(experiment.name());
-            let result = self.try_experiment(lab, &experiment).await;
-            self.taken.borrow_mut().remove(&experiment.name());
+            };
+            self.busy.set(self.busy.get() + 1);
+            let result = self.perform(lab, job).await;
+            self.busy.set(self.busy.get() - 1);
+            self.changed.notify_waiters();
             result?;
             self.shared.store()?;
             self.require_progress()?;
@@ -213,55 +133,136 @@ impl<'a> Explorer<'a> {
         Ok(())
     }
 
-    fn list_open(&self) -> Vec<Experiment> {
-        schedule::list_open(
+    fn schedule(&self) -> Schedule {
+        let results = self.shared.results.borrow();
+        Schedule::new(
             self.shared.stack,
-            &self.shared.results.borrow(),
+            &results,
             &self.taken.borrow(),
+            &self.foreign,
         )
     }
 
-    fn choose_next(&self, copies: usize) -> Option<Experiment> {
-        let next = schedule::choose(
-            self.list_open(),
-            &self.shared.stack.settings,
-            &self.shared.results.borrow(),
-            self.shared.started.elapsed(),
-            copies,
-        );
-        next.filter(|_| !self.shared.ending.is_cancelled())
+    /// The first of the open experiments that can begin after `wait`.
+    fn choose(&self, schedule: Schedule, wait: Duration) -> Option<Experiment> {
+        let settings = &self.shared.stack.settings;
+        if settings.fail_fast && !self.shared.results.borrow().findings.is_empty() {
+            return None;
+        }
+        let start = self.shared.started.elapsed() + wait;
+        let mut open = schedule.open.into_iter();
+        open.find(|experiment| start + experiment.length() < settings.budget())
+    }
+
+    fn is_finished(&self) -> bool {
+        !self.register.has_waiting() && self.choose(self.schedule(), Duration::ZERO).is_none()
+    }
+
+    fn take_job(&self, lab: &Lab<'_>) -> Option<Job> {
+        let schedule = self.schedule();
+        let has_first_tries = schedule.has_first_tries;
+        let wait = if lab.works() {
+            Duration::ZERO
+        } else {
+            self.writer.setup_time
+        };
+        let next = self.choose(schedule, wait);
+        // Delays wait until the search for damage has tried everything once.
+        let least = if has_first_tries && next.is_some() {
+            Severity::Damage
+        } else {
+            Severity::Delay
+        };
+        if let Some(suspicion) = self.register.take_next(least) {
+            return Some(Job::Confirm(suspicion.into()));
+        }
+        let mut experiment = next?;
+        experiment.skipped_rules = self.register.list_settled(&experiment);
+        Some(Job::Try(experiment.into()))
+    }
+
+    async fn perform(&self, lab: &Lab<'_>, job: Job) -> Result<(), Failure> {
+        match job {
+            // A copy that has never worked would waste the attempts of a confirmation.
+            Job::Confirm(suspicion) if self.copies.is_untried(lab) => {
+                self.register.give_back(*suspicion);
+                self.copies.renew(lab, &self.writer).await
+            }
+            Job::Confirm(suspicion) => confirm(&self.register, lab, &suspicion).await,
+            // Another copy can begin the experiment meanwhile.
+            Job::Try(_) if !lab.works() => self.copies.renew(lab, &self.writer).await,
+            Job::Try(experiment) => {
+                self.taken.borrow_mut().insert(experiment.name());
+                let result = self.try_experiment(lab, &experiment).await;
+                self.taken.borrow_mut().remove(&experiment.name());
+                result
+            }
+        }
     }
 
     async fn try_experiment(&self, lab: &Lab<'_>, experiment: &Experiment) -> Result<(), Failure> {
-        let (name, settings) = (experiment.name(), &self.shared.stack.settings);
-        let prepare = || lab.prepare(&self.writer.setup(), &self.writer.experiment(experiment));
-        let mut seen = match prepare() {
+        let name = experiment.name();
+        let lines = self.writer.experiment(experiment);
+        let seen = match lab.prepare(&self.writer, Some(&self.writer.setup()), &lines) {
             Ok(test) => lab.run(&name, test).await?,
             Err(failure) => {
                 self.add_unsupported(name, &failure);
                 return Ok(());
             }
         };
-        if let Some(doubt) = find_disturbance(&seen)
-            .filter(|_| seen.failure().is_some_and(|it| it.cause != Cause::Config))
+        if let Some(failure) = seen
+            .trace
+            .failure()
+            .filter(|failure| failure.cause == Cause::Config)
         {
-            self.shared
-                .note(format!("{name} runs again on new machines: {doubt}"));
-            baseline::set_up(lab, self.writer, "new machines").await?;
-            seen = lab.run(&name, prepare()?).await?;
-        }
-        if let Some(failure) = seen.failure().filter(|it| it.cause == Cause::Config) {
             self.add_unsupported(name, failure);
             return Ok(());
         }
-        let symptoms = find_symptoms(experiment, &seen, settings);
+        if seen.trace.failed_phase() == Some(Phase::Health) {
+            self.blame_last_experiment(lab).await?;
+        }
+        if let Some(doubt) = seen.trace.find_doubt()
+            && self.repeated.borrow_mut().insert(name.clone())
+        {
+            self.shared.note(format!("{name} runs again: {doubt}"));
+            return Ok(());
+        }
+        let symptoms = find_symptoms(&self.writer, experiment, Purpose::Search, &seen.trace);
         self.add_trial(experiment, &seen, &symptoms);
         for symptom in &symptoms {
-            self.investigator
-                .investigate(lab, experiment, symptom, &seen)
-                .await?;
+            self.register
+                .add_symptom(experiment, symptom, &seen, &lab.history.borrow())?;
         }
         lab.history.borrow_mut().push(experiment.clone());
+        Ok(())
+    }
+
+    /// The check has failed before a fault, so the one before may have done damage that showed late.
+    async fn blame_last_experiment(&self, lab: &Lab<'_>) -> Result<(), Failure> {
+        let history = lab.history.borrow().clone();
+        let Some((last, earlier)) = history.split_last() else {
+            return Ok(());
+        };
+        let name = format!("after {}", last.name());
+        let seen = lab
+            .run_lines(&self.writer, &name, &self.writer.aftermath(last))
+            .await?;
+        let last = Experiment {
+            least_aftermath: LATE_AFTERMATH,
+            ..last.clone()
+        };
+        for symptom in find_symptoms(&self.writer, &last, Purpose::Search, &seen.trace) {
+            let mut results = self.shared.results.borrow_mut();
+            if let Some(trial) = results
+                .experiments
+                .iter_mut()
+                .rfind(|trial| trial.name == last.name())
+            {
+                trial.broken.push(symptom.rule.word.into());
+            }
+            drop(results);
+            self.register.add_symptom(&last, &symptom, &seen, earlier)?;
+        }
         Ok(())
     }
 
@@ -271,57 +272,62 @@ impl<'a> Explorer<'a> {
     }
 
     fn add_trial(&self, experiment: &Experiment, seen: &Observation, symptoms: &[Symptom]) {
-        let trial = summarize(experiment, seen, symptoms);
-        self.topology.borrow_mut().learn(seen);
-        if experiment.fault.switches_off()
-            && seen
-                .repetitions(Role::Watch)
-                .is_some_and(|it| it.failures < it.runs)
+        let trial = summarize(experiment, &seen.subject, &seen.trace, symptoms);
+        let mut topology = self.topology.borrow_mut();
+        topology.learn(&seen.trace);
+        let checks = seen.trace.repetitions(Phase::Watch);
+        if experiment.scenario.effect == Effect::SwitchesOff
+            && checks.is_some_and(|checks| checks.failures < checks.runs)
         {
-            self.topology
-                .borrow_mut()
+            topology
                 .dispensable
-                .extend(experiment.target.members.clone());
+                .extend(experiment.cast.target.members.clone());
         }
+        drop(topology);
         self.update_map();
         let done = self.shared.results.borrow().experiments.len() + 1;
+        // This experiment is among the taken ones.
+        let total = done + self.schedule().open.len() + self.taken.borrow().len() - 1;
         (self.shared.report)(Update::Tried {
             trial: &trial,
             done,
-            total: done + self.list_open().len(),
+            total,
         });
         self.shared.results.borrow_mut().experiments.push(trial);
     }
 
     fn update_map(&self) {
-        let (topology, mut results) = (self.topology.borrow(), self.shared.results.borrow_mut());
+        let topology = self.topology.borrow();
+        let mut results = self.shared.results.borrow_mut();
         results.map = topology.map(self.shared.stack);
         results.not_covered.finished_jobs = topology.finished_jobs.iter().cloned().collect();
-        results.not_covered.not_measured = topology
-            .not_measured
-            .difference(&topology.finished_jobs)
-            .cloned()
-            .collect();
+        let not_measured = topology.not_measured.difference(&topology.finished_jobs);
+        results.not_covered.not_measured = not_measured.cloned().collect();
+    }
+
+    /// Lists the experiments that did not run, and the services that only those would have hit.
+    fn note_open(&self) {
+        let open = self.schedule().open;
+        let mut results = self.shared.results.borrow_mut();
+        results.not_covered.not_run = open.iter().map(Experiment::name).collect();
+        let of_members = open
+            .iter()
+            .filter(|experiment| !experiment.scenario.is_of_link());
+        let services = of_members.flat_map(|experiment| experiment.cast.services());
+        results.not_covered.without_fault = services.cloned().collect();
     }
 
     fn require_progress(&self) -> Result<(), Failure> {
         let results = self.shared.results.borrow();
-        let doubts = Vec::from_iter(
-            results
-                .experiments
-                .iter()
-                .rev()
-                .map_while(|it| it.undecided.as_ref()),
-        );
+        let trials = results.experiments.iter().rev();
+        let doubts: Vec<&String> = trials.map_while(|trial| trial.undecided.as_ref()).collect();
         if doubts.len() < MAX_UNDECIDED {
             return Ok(());
         }
-        Err(Failure::new(
-            Cause::Infrastructure,
-            format!(
-                "{MAX_UNDECIDED} experiments in a row had no result; the last: {}",
-                doubts[0]
-            ),
-        ))
+        let message = format!(
+            "{MAX_UNDECIDED} experiments in a row had no result; the last: {}",
+            doubts[0]
+        );
+        Err(Failure::new(Cause::Infrastructure, message))
     }
 }

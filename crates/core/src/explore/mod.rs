@@ -1,37 +1,36 @@
 //! `kitchen explore`: chooses experiments, runs each as an ordinary test through a [`Session`](crate::Session), and
-//! reads its verdict.
+//! judges its timeline. docs/explore-design.md has the reasons.
 //!
-//! `explorer` has the loop. `topology` learns the map, `catalog` lists the experiments for it, and `schedule`
-//! chooses one. `script` turns that into steps and `template` into a file, which `lab` runs and `record` stores.
-//! `symptom` finds the broken rules in the `observation`. `confirmation` repeats them with the experiment or its
-//! `variants`, and `findings` merges them into the `results`.
+//! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
+//! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms
+//! and merges their breaches, and `coverage` completes the `results`.
 
 mod baseline;
-mod catalog;
-mod confirmation;
+mod copies;
 mod coverage;
-mod experiment;
+mod experiments;
 mod explorer;
 mod failure;
 mod findings;
+mod hash;
 mod lab;
-mod observation;
-mod record;
 mod results;
 mod resume;
-mod schedule;
-mod script;
+mod rules;
+mod run;
+mod scenarios;
 mod settings;
 mod shared;
 mod stack;
-mod symptom;
-mod template;
 mod topology;
-mod variants;
 
-pub use experiment::{Fault, Rule, Variation};
-pub use explorer::explore;
-pub use results::{Exploration, Finding, ServiceMap, Trial};
-pub use settings::Settings;
+pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
+pub use results::{Delay, Exploration, Finding, ServiceMap, Severity, Trial};
+pub use run::explore;
+pub use scenarios::list_faults;
+pub use settings::{Concurrency, Settings};
 pub use shared::{Options, Update};
 pub use stack::Stack;
+
+/// The name of the lock that an exploration holds.
+pub const LOCK: &str = crate::config::reproducer::EXPLORATION_LOCK;

@@ -7,7 +7,6 @@ use std::path::Path;
 use banquet_sdk_tools::files::if_exists;
 use serde::{Deserialize, Serialize};
 
-use super::experiment::{Fault, Rule, Variation};
 use crate::event::{Cause, Failure};
 use crate::matrix::WeakPass;
 use crate::state::Format;
@@ -18,10 +17,16 @@ pub struct Exploration {
     pub run: String,
     pub cluster: String,
     pub seconds: f64,
-    /// Confirmed, and not accepted.
+    /// Those that fail the run: confirmed, and not accepted. Damage comes first.
     pub findings: Vec<Finding>,
     pub accepted: Vec<Finding>,
     pub unconfirmed: Vec<Finding>,
+    /// Each failure that ended by itself, also if it is a finding.
+    #[serde(default)]
+    pub delays: Vec<Delay>,
+    /// The number of copies that took part.
+    #[serde(default)]
+    pub copies: usize,
     pub map: ServiceMap,
     pub experiments: Vec<Trial>,
     pub single_points_of_failure: Vec<String>,
@@ -33,28 +38,79 @@ pub struct Exploration {
     pub settings: String,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    /// It ends by itself.
+    Delay,
+    /// It lasts.
+    Damage,
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Finding {
-    pub rule: Rule,
+    pub rule: String,
+    /// Release d0ead41d did not measure it. Ask the method of this name.
+    #[serde(default)]
+    pub(super) severity: Option<Severity>,
     /// The suites that were hit or broke.
     pub members: Vec<String>,
-    pub fault: Fault,
+    pub fault: String,
     /// Relative to the project.
     pub reproducer: String,
     /// Whether the reproducer has failed on new machines. It does not run for an accepted finding.
     pub confirmed: bool,
     pub message: String,
+    /// What else was measured. It can be empty.
     pub hint: String,
     pub logs: Vec<String>,
     /// The item of `accept` that matches it.
     pub accept: String,
     /// The experiments that showed it, with their faults.
-    pub shown_by: BTreeMap<String, Fault>,
+    pub shown_by: BTreeMap<String, String>,
     /// The services whose loss causes it.
     pub causes: BTreeSet<String>,
     /// Whether its reproducer needs several faults, one after another.
     #[serde(default)]
     pub cumulative: bool,
+    /// Why its confirmation could not run.
+    #[serde(default)]
+    pub doubt: Option<String>,
+    #[serde(default)]
+    pub(super) evidence: Evidence,
+}
+
+/// The facts by which findings are merged. Lines are hashes of their shapes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Evidence {
+    /// The fault, the variation and the services of its experiment.
+    pub kind: String,
+    /// That kind, and all milder ones.
+    pub includes: BTreeSet<String>,
+    pub hazards: BTreeSet<String>,
+    pub is_distinct: bool,
+    /// The services that did not come back.
+    pub broken: BTreeSet<String>,
+    /// The last lines of the check. It is empty if the check hung.
+    pub errors: BTreeSet<u32>,
+    /// The last new lines of the members.
+    pub lines: BTreeSet<u32>,
+}
+
+/// A broken rule whose failure ended by itself.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Delay {
+    pub rule: String,
+    pub experiment: String,
+    /// The suites that were hit.
+    pub members: Vec<String>,
+    /// The services that were lost.
+    pub causes: BTreeSet<String>,
+    pub seconds: f64,
+    /// Whether the kitchen has stopped waiting after that time.
+    pub is_lower_bound: bool,
+    pub message: String,
 }
 
 /// One experiment that has run. Times are seconds.
@@ -65,9 +121,12 @@ pub struct Trial {
     pub subject: Option<String>,
     /// A member, a service, or an edge as `CLIENT > SERVER`.
     pub target: String,
-    pub fault: Fault,
-    pub variation: Variation,
-    pub broken: Vec<Rule>,
+    pub fault: String,
+    pub variation: String,
+    /// The services of its targets.
+    #[serde(default)]
+    pub services: Vec<String>,
+    pub broken: Vec<String>,
     /// Why it has no result.
     pub undecided: Option<String>,
     /// How long the check failed, if it was watched and came back.
@@ -90,6 +149,9 @@ pub struct NotCovered {
     /// The reason, by experiment.
     pub unsupported: BTreeMap<String, String>,
     pub not_run: Vec<String>,
+    /// Chosen services whose first fault did not run.
+    #[serde(default)]
+    pub without_fault: BTreeSet<String>,
     pub finished_jobs: Vec<String>,
     /// Members whose traffic is unknown.
     pub not_measured: Vec<String>,
@@ -108,6 +170,12 @@ pub struct Service {
     pub members: Vec<String>,
     /// Its members that the check asks directly.
     pub entrances: Vec<String>,
+    /// If one replica does most of the work: its name in a step, such as `busiest:db*`.
+    #[serde(default)]
+    pub busiest: Option<String>,
+    /// Whether a member of another service might take over its work.
+    #[serde(default)]
+    pub has_lookalike: bool,
 }
 
 /// A service and one that it connects to, which can be itself.
@@ -143,7 +211,7 @@ impl Exploration {
             .chain(&mut self.accepted)
             .chain(&mut self.unconfirmed);
         let texts = findings
-            .flat_map(|it| &mut it.logs)
+            .flat_map(|finding| finding.logs.iter_mut().chain(&mut finding.doubt))
             .chain(
                 self.experiments
                     .iter_mut()
@@ -169,7 +237,36 @@ impl Exploration {
     }
 }
 
+impl Finding {
+    /// The shell command that runs the reproducer from the root of the project.
+    pub fn reproduce_command(&self, program: &str) -> String {
+        format!(
+            "KITCHEN_YAML={} {program} test --destroy=always",
+            self.reproducer
+        )
+    }
+}
+
 impl ServiceMap {
+    /// The services to which a request can lead. Without measured links, that is any.
+    pub(super) fn list_requested(&self) -> BTreeSet<&String> {
+        let is_entrance =
+            |service: &&Service| self.edges.is_empty() || !service.entrances.is_empty();
+        let mut pending: Vec<&String> = self
+            .services
+            .iter()
+            .filter(is_entrance)
+            .map(|service| &service.name)
+            .collect();
+        let mut requested = BTreeSet::new();
+        while let Some(service) = pending.pop() {
+            if requested.insert(service) {
+                pending.extend(self.servers_of(service));
+            }
+        }
+        requested
+    }
+
     pub(super) fn service_of(&self, member: &str) -> Option<&Service> {
         self.services
             .iter()

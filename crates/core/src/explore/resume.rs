@@ -1,28 +1,19 @@
 //! Reads the last results back for `--resume`.
 
-use super::catalog::hash;
-use super::experiment::Rule;
-use super::results::Exploration;
+use std::time::Duration;
+
+use super::hash::hash;
+use super::lab::template::LAST_FILE;
+use super::results::{Exploration, Finding, Severity};
+use super::rules::are_related;
 use super::shared::Options;
 use super::stack::Stack;
-use super::template::LAST_FILE;
 use crate::event::{Cause, Failure};
 use crate::state::Format;
 
 pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Exploration, Failure> {
-    let (own, cluster) = (&stack.settings, stack.cluster.name.clone());
-    let described = format!(
-        "{:?}",
-        (
-            &cluster,
-            &stack.check,
-            &own.prepare,
-            &own.rules,
-            &own.entrance,
-            &own.replicas,
-            options.part
-        )
-    );
+    let cluster = stack.cluster.name.clone();
+    let described = describe_settings(stack, options.part);
     let settings = format!("{:08x}", hash(&stack.session.secrets().mask(&described)));
     let mut results = Exploration::default();
     if options.resume {
@@ -50,27 +41,73 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
         cluster,
         settings,
         error: None,
+        copies: 1,
         ..results
     })
 }
 
-/// Forgets the experiments that must run again, and applies today's `accept`.
+/// The settings that `--resume` must not change. Stored results have the hash of this text, so it is a format.
+fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
+    const RULE_NAMES: [(&str, &str); 5] = [
+        ("recovers", "Recovers"),
+        ("returns", "Returns"),
+        ("answers", "Answers"),
+        ("fails-over", "FailsOver"),
+        ("stops", "Stops"),
+    ];
+    let settings = &stack.settings;
+    let mut rules = settings.rules.clone();
+    let position = |word: &str| RULE_NAMES.iter().position(|(known, _)| *known == word);
+    rules.sort_by_key(|(word, _)| position(word).unwrap_or(RULE_NAMES.len()));
+    let describe_rule = |(word, limit): &(&str, Option<Duration>)| {
+        let name = position(word).map_or(*word, |index| RULE_NAMES[index].1);
+        format!("({name}, {limit:?})")
+    };
+    let rules: Vec<String> = rules.iter().map(describe_rule).collect();
+    format!(
+        "({:?}, {:?}, {:?}, [{}], {:?}, {:?}, {part:?})",
+        stack.cluster.name,
+        stack.check,
+        settings.prepare,
+        rules.join(", "),
+        settings.entrance,
+        settings.replicas,
+    )
+}
+
+/// Forgets the experiments that must run again, and applies today's `accept` and `fail_on`.
 fn prepare_resumption(results: &mut Exploration, stack: &Stack) {
-    let reopened = results.accepted.extract_if(.., |it| !it.is_accepted(stack));
-    results.findings.extend(reopened.filter(|it| it.confirmed));
-    results
+    let least = stack.settings.least_severity();
+    let reopened = results
         .accepted
-        .extend(results.findings.extract_if(.., |it| it.is_accepted(stack)));
+        .extract_if(.., |finding| !stack.accepts(finding));
+    results
+        .findings
+        .extend(reopened.filter(|finding| finding.confirmed));
+    let accepted = results
+        .findings
+        .extract_if(.., |finding| stack.accepts(finding));
+    results.accepted.extend(accepted);
+    results
+        .findings
+        .retain(|finding| finding.severity() >= least);
     results.unconfirmed.clear();
     results.experiments.retain_mut(|trial| {
         trial.subject = None;
-        let is_settled = |rule: &Rule| {
-            results
-                .findings
-                .iter()
-                .chain(&results.accepted)
-                .any(|it| it.rule.is_related_to(*rule) && it.shown_by.contains_key(&trial.name))
+        let is_settled = |rule: &String| {
+            let shows = |finding: &Finding| {
+                are_related(&finding.rule, rule) && finding.shown_by.contains_key(&trial.name)
+            };
+            let mut delays = results.delays.iter();
+            let is_allowed = least == Severity::Damage
+                && delays
+                    .any(|delay| delay.experiment == trial.name && are_related(&delay.rule, rule));
+            is_allowed || results.findings.iter().chain(&results.accepted).any(shows)
         };
         trial.undecided.is_none() && trial.broken.iter().all(is_settled)
     });
+    let trials = &results.experiments;
+    results
+        .delays
+        .retain(|delay| trials.iter().any(|trial| trial.name == delay.experiment));
 }

@@ -3,10 +3,24 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::experiment::{Fault, Rule};
+use super::results::Severity;
+use super::rules::rule::Rule;
+use super::rules::{self, RECOVERS};
+use super::scenarios::list_faults;
 use crate::config::file_keys::TOP;
 use crate::config::{Config, Node, Place, Problems, Value};
 use crate::matrix::values::fields::Fields;
+
+/// With the default limits, a failure that lasts for this time is damage.
+const DAMAGE_AFTER: Duration = Duration::from_secs(120);
+const START_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Concurrency {
+    Fixed(usize),
+    /// As many copies as the workstation bears.
+    Auto,
+}
 
 /// `config::file_keys` describes the fields.
 #[derive(Clone, Debug, Default)]
@@ -20,11 +34,15 @@ pub struct Settings {
     pub fail_fast: bool,
     pub only: Vec<String>,
     pub seed: Option<u32>,
-    pub concurrency: Option<usize>,
+    pub concurrency: Option<Concurrency>,
+    /// The least severity that fails the run.
+    pub fail_on: Option<Severity>,
+    start_timeout: Option<Duration>,
+    damage_after: Option<Duration>,
     pub(super) entrance: Vec<String>,
     pub(super) replicas: Option<BTreeMap<String, Vec<String>>>,
     /// The rules that the file changes. `None` switches one off.
-    pub(super) rules: Vec<(Rule, Option<Duration>)>,
+    pub(super) rules: Vec<(&'static str, Option<Duration>)>,
     pub(super) accept: Vec<Acceptance>,
     /// Where the file has each word that can name a member.
     pub(super) places: BTreeMap<String, Place>,
@@ -32,7 +50,7 @@ pub struct Settings {
 
 #[derive(Clone, Debug)]
 pub(super) struct Acceptance {
-    pub rule: Rule,
+    pub rule: &'static str,
     pub member: String,
     pub fault: Option<&'static str>,
 }
@@ -64,7 +82,15 @@ impl Settings {
             fail_fast: fields.flag("fail_fast"),
             only: fields.words("only").unwrap_or_default(),
             seed: fields.number("seed"),
-            concurrency: fields.number("concurrency"),
+            concurrency: read_concurrency(&mut fields),
+            fail_on: fields
+                .one_of("fail_on", &["any", "damage"])
+                .map(|word| match word {
+                    "damage" => Severity::Damage,
+                    _ => Severity::Delay,
+                }),
+            start_timeout: fields.span("start_timeout"),
+            damage_after: fields.span("damage_after"),
             entrance: fields.words("entrance").unwrap_or_default(),
             replicas: read_replicas(&mut fields),
             rules: fields.inner("rules").map(read_rules).unwrap_or_default(),
@@ -77,23 +103,48 @@ impl Settings {
         settings
     }
 
-    pub(super) fn is_on(&self, rule: Rule) -> bool {
-        !self.rules.contains(&(rule, None))
+    pub(super) fn is_on(&self, rule: &Rule) -> bool {
+        !self.rules.contains(&(rule.word, None))
     }
 
-    pub(super) fn written_limit(&self, rule: Rule) -> Option<Duration> {
-        self.rules.iter().find(|it| it.0 == rule)?.1
+    fn written_limit(&self, rule: &Rule) -> Option<Duration> {
+        self.rules.iter().find(|(word, _)| *word == rule.word)?.1
     }
 
-    pub(super) fn limit(&self, rule: Rule) -> Duration {
+    pub(super) fn has_limit(&self, rule: &Rule) -> bool {
+        self.written_limit(rule).is_some()
+    }
+
+    pub(super) fn limit(&self, rule: &Rule) -> Duration {
         self.written_limit(rule)
-            .unwrap_or(Duration::from_secs(match rule {
-                Rule::Recovers => 30,
-                Rule::Returns => 60,
-                Rule::Answers => 15,
-                Rule::FailsOver => 10,
-                Rule::Stops => 0,
-            }))
+            .or(rule.default_limit)
+            .unwrap_or_default()
+    }
+
+    /// The time after which a failure is damage, if `rule` has this `limit`. A low limit says that the
+    /// cluster is quick, so the time shrinks with it.
+    pub(super) fn patience(&self, rule: &Rule, limit: Duration) -> Duration {
+        let Some(usual) = rule.default_limit else {
+            return limit;
+        };
+        let share = limit.div_duration_f64(usual).min(1.0);
+        let extra = DAMAGE_AFTER.saturating_sub(usual).mul_f64(share);
+        let default = limit + Duration::from_secs_f64(extra.as_secs_f64().round());
+        self.damage_after.unwrap_or(default).max(limit)
+    }
+
+    pub(super) fn start_timeout(&self) -> Duration {
+        let limit = self.limit(&RECOVERS);
+        let default = START_TIMEOUT.min(limit.saturating_mul(10)).max(limit);
+        self.start_timeout.unwrap_or(default)
+    }
+
+    pub(super) fn concurrency(&self) -> Concurrency {
+        self.concurrency.unwrap_or(Concurrency::Fixed(1))
+    }
+
+    pub(super) fn least_severity(&self) -> Severity {
+        self.fail_on.unwrap_or(Severity::Delay)
     }
 
     pub(super) fn budget(&self) -> Duration {
@@ -125,23 +176,25 @@ fn add_places(node: &Node, config: &Config, places: &mut BTreeMap<String, Place>
     }
 }
 
-fn read_rules(mut fields: Fields<'_, '_>) -> Vec<(Rule, Option<Duration>)> {
-    let mut rules = Vec::new();
-    for rule in Rule::ALL {
-        let key = if rule == Rule::FailsOver {
-            "fails_over"
-        } else {
-            rule.word()
-        };
-        match fields.take(key) {
-            Some(node) if rule == Rule::Stops || node.to_json().is_boolean() => {
-                rules.extend((!fields.flag(key)).then_some((rule, None)));
+fn read_concurrency(fields: &mut Fields<'_, '_>) -> Option<Concurrency> {
+    if fields.take("concurrency")?.as_str() == Some("auto") {
+        return Some(Concurrency::Auto);
+    }
+    fields.number("concurrency").map(Concurrency::Fixed)
+}
+
+fn read_rules(mut fields: Fields<'_, '_>) -> Vec<(&'static str, Option<Duration>)> {
+    let mut changes = Vec::new();
+    for rule in rules::ALL {
+        match fields.take(rule.key) {
+            Some(node) if rule.default_limit.is_none() || node.to_json().is_boolean() => {
+                changes.extend((!fields.flag(rule.key)).then_some((rule.word, None)));
             }
-            _ => rules.extend(fields.span(key).map(|it| (rule, Some(it)))),
+            _ => changes.extend(fields.span(rule.key).map(|limit| (rule.word, Some(limit)))),
         }
     }
     fields.finish("`rules`");
-    rules
+    changes
 }
 
 fn read_replicas(fields: &mut Fields<'_, '_>) -> Option<BTreeMap<String, Vec<String>>> {
@@ -156,21 +209,17 @@ fn read_accepted(fields: &mut Fields<'_, '_>) -> Option<Vec<Acceptance>> {
     let list = node
         .as_list()
         .or_else(|| fields.wrong("accept", node, FORM))?;
-    let faults = Vec::from_iter(
-        Fault::OF_MEMBERS
-            .into_iter()
-            .chain(Fault::OF_EDGES)
-            .map(Fault::word),
-    );
+    let faults = [list_faults(false), list_faults(true)].concat();
+    let words: Vec<&str> = rules::ALL.iter().map(|rule| rule.word).collect();
     let read = |item: &'_ Node, mut inner: Fields<'_, '_>| {
-        let rule = inner.one_of("rule", &Rule::ALL.map(Rule::word));
+        let rule = inner.one_of("rule", &words);
         let (member, fault) = (inner.text("member"), inner.one_of("fault", &faults));
         if inner.take("rule").and(inner.take("member")).is_none() {
             inner.wrong::<()>("accept", item, FORM);
         }
         inner.finish("`accept`");
         Some(Acceptance {
-            rule: Rule::ALL.into_iter().find(|it| Some(it.word()) == rule)?,
+            rule: rule?,
             member: member?,
             fault,
         })

@@ -1,17 +1,20 @@
 //! The parts of an exploration that all of its copies share.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
 
 use banquet_sdk::names::RunId;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::record::Record;
+use super::lab::record::Record;
+use super::lab::template::LAST_FILE;
 use super::results::{Exploration, Finding, ServiceMap, Trial};
 use super::stack::Stack;
-use super::template::LAST_FILE;
 use crate::record::{Keep, Runs};
 use crate::run::{Control, Stop};
+
+const QUIET_TIME: Duration = Duration::from_secs(10);
 
 /// The settings that only the caller has.
 pub struct Options {
@@ -48,6 +51,10 @@ pub(super) struct Shared<'a> {
     pub started: Instant,
     /// Cancelled by a signal, and when the exploration ends early.
     pub ending: CancellationToken,
+    /// Whether the host ports lead each command to its own copy.
+    pub has_private_ports: Cell<bool>,
+    /// When the results were last stored, or a long run was last named.
+    pub last_report: Cell<Instant>,
 }
 
 impl Shared<'_> {
@@ -55,8 +62,20 @@ impl Shared<'_> {
         (self.report)(Update::Note(text.into()));
     }
 
+    /// Says what a long run is doing, unless another copy has just shown progress.
+    pub fn remind(&self, run: &str, elapsed: Duration, activity: &str) {
+        if self.last_report.get().elapsed() >= QUIET_TIME {
+            self.last_report.set(Instant::now());
+            self.note(format!(
+                "… {run}, {}s so far: {activity}",
+                elapsed.as_secs()
+            ));
+        }
+    }
+
     /// Masks the results so far, and writes them to the record and for `--resume`.
     pub fn store(&self) -> std::io::Result<()> {
+        self.last_report.set(Instant::now());
         let mut results = self.results.borrow_mut();
         results.seconds = self.started.elapsed().as_secs() as f64;
         results.mask(self.stack.session.secrets());

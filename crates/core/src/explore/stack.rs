@@ -4,12 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use banquet_sdk_tools::compose::{Outline, Project, read_outline};
-use banquet_sdk_tools::tool;
+use banquet_sdk_tools::os::ports::is_privileged;
+use banquet_sdk_tools::{os, tool};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::settings::Settings;
-use super::template::{CURRENT_FILE, Template};
+use super::lab::template::{Template, UNFINISHED_FILE};
+use super::results::Finding;
+use super::settings::{Concurrency, Settings};
 use crate::config::{self, Problem, Problems, Report};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{self, Command, Plan};
@@ -23,6 +25,8 @@ pub struct Stack {
     pub(super) template: Template,
     /// The keys of `probe` that name the check.
     pub(super) check: Option<Value>,
+    /// For a URL: the same check, which a redirect fails.
+    pub(super) strict_check: Option<Value>,
     /// The members whose verifier is the check, although the setup does not run it.
     pub(super) added_verifies: Vec<String>,
     pub report: Report,
@@ -45,9 +49,7 @@ impl Stack {
             Some((project, cluster)) => Template::based_on(options, project, cluster),
             None => Template::of_compose(options, project)?,
         };
-        let session = template
-            .open(&template.render("", [("", &json!("sleep 1ms"))]))
-            .map_err(without_generated_places)?;
+        let session = template.open(&[], true).map_err(without_generated_places)?;
         let cluster = session.matrix().clusters.first().cloned();
         let cluster = cluster.ok_or_else(|| {
             Problem::error("the Compose files have no active service")
@@ -57,6 +59,7 @@ impl Stack {
             outline: outline_of(&cluster, &root).unwrap_or_default(),
             report: project.unwrap_or(&session).configuration().report.clone(),
             check: None,
+            strict_check: None,
             added_verifies: Vec::new(),
             settings,
             session,
@@ -77,6 +80,10 @@ impl Stack {
             .as_deref()
             .map(|it| request_command(it, from.is_none()))
             .transpose()?;
+        if let Some(request) = request.as_ref().filter(|_| check.is_none()) {
+            let command = format!("{request} --location --max-redirs 0");
+            self.strict_check = Some(json!({"command": command, "from": from}));
+        }
         if let Some(command) = check.clone().or(request) {
             self.check = Some(json!({"command": self.portable(&command), "from": from}));
             return Ok(());
@@ -183,12 +190,46 @@ impl Stack {
         ports.filter_map(|it| Some(*it.host_ports.as_ref()?.start()))
     }
 
+    /// Whether the engine publishes a host port, because the kitchen cannot forward it.
+    pub(super) fn has_engine_ports(&self) -> bool {
+        let mut ports = self
+            .outline
+            .services
+            .iter()
+            .flat_map(|service| &service.ports);
+        ports.any(|port| {
+            let range = port.host_ports.as_ref();
+            range.is_some_and(|range| port.is_udp || is_privileged(*range.start()))
+        })
+    }
+
     /// The reason why copies cannot run side by side.
-    pub(super) fn obstacle_to_copies(&self) -> Option<&'static str> {
-        if self.host_ports().next().is_some() {
-            return Some("the services have fixed host ports");
+    pub(super) fn obstacle_to_copies(&self, concurrency: Concurrency) -> Option<&'static str> {
+        let mut services = self.outline.services.iter();
+        let has_host_ports = self.host_ports().next().is_some();
+        if !self.foreign_members().is_empty() {
+            Some("the kitchen cannot copy these machines")
+        } else if services.any(|service| service.network_mode.as_deref() == Some("host")) {
+            Some("a service uses the network of its host")
+        } else if has_host_ports && !os::IS_LINUX {
+            Some("the services have fixed host ports")
+        } else if has_host_ports && concurrency != Concurrency::Auto {
+            Some(
+                "the services have fixed host ports. With `--concurrency=auto`, each copy has them for itself",
+            )
+        } else {
+            None
         }
-        (!self.foreign_members().is_empty()).then_some("the kitchen cannot copy these machines")
+    }
+
+    /// Whether an entry of `accept` fits `finding`.
+    pub(super) fn accepts(&self, finding: &Finding) -> bool {
+        self.settings.accept.iter().any(|known| {
+            let mut members = finding.members.iter();
+            known.rule == finding.rule
+                && known.fault.is_none_or(|fault| fault == finding.fault)
+                && members.any(|member| self.is_named(member, &known.member))
+        })
     }
 
     /// The plan of `command` for the user's own steps.
@@ -229,7 +270,7 @@ fn without_generated_places(mut error: config::Error) -> config::Error {
     for problem in &mut error.problems {
         problem
             .places
-            .retain(|it| !it.0.shown().starts_with(CURRENT_FILE));
+            .retain(|(place, _)| !place.source.path.ends_with(UNFINISHED_FILE));
     }
     error
 }

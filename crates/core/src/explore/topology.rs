@@ -5,12 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::Status;
 use banquet_sdk::monitor::{Ending, Protocol};
 
-use super::observation::Observation;
+use super::experiments::script::Phase;
+use super::lab::trace::Trace;
 use super::results::{Edge, Service, ServiceMap};
 use super::stack::{Stack, stem};
 use crate::matrix::Instance;
-use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT};
-use crate::timeline::{Graph, Observed};
+use crate::matrix::steps::names::meant;
+use crate::timeline::members::Change;
+use crate::timeline::{Graph, Observed, count_messages, list_links};
+
+/// A replica with so many times the messages of each other one does the work.
+const BUSIEST_FACTOR: f64 = 1.5;
 
 type Names = BTreeSet<String>;
 
@@ -19,6 +24,8 @@ type Names = BTreeSet<String>;
 pub(super) struct Topology {
     graph: Graph,
     entrances: Names,
+    /// The messages of each member during the checks of the baseline.
+    messages: BTreeMap<String, u64>,
     /// Whether the check was seen to send data to a member.
     pub is_reached: bool,
     pub finished_jobs: Names,
@@ -28,15 +35,8 @@ pub(super) struct Topology {
 }
 
 impl Topology {
-    pub fn from_baseline(stack: &Stack, seen: &Observation) -> Self {
+    pub fn from_baseline(stack: &Stack, seen: &Trace) -> Self {
         let mut topology = Self::default();
-        for (suite, state) in seen.last_states() {
-            let ports = state.ports.iter().flatten().copied();
-            topology
-                .graph
-                .listeners
-                .insert(suite.into(), ports.collect());
-        }
         // Later runs also lose sight of members that crash.
         for entry in &seen.entries {
             if let Observed::NotMeasured { member, .. } = &entry.observed {
@@ -45,18 +45,15 @@ impl Topology {
             }
         }
         topology.learn(seen);
-        let began = seen.last_repetitions().map_or(u64::MAX, |it| it.began);
-        for entry in seen.entries.iter().filter(|it| it.at > began) {
-            if let Observed::Traffic(period) = &entry.observed {
-                let requests = period
-                    .links
-                    .iter()
-                    .filter(|it| it.from.is_none() && it.messages > 0);
-                topology.entrances.extend(
-                    requests
-                        .filter_map(|it| seen.suite(it.to.as_ref()?))
-                        .map(String::from),
-                );
+        if let Some((_, period)) = seen.probe(Phase::Health) {
+            let requests = list_links(&seen.entries, period)
+                .filter(|link| link.from.is_none() && link.messages > 0);
+            let asked = requests.filter_map(|link| seen.suite(link.to.as_ref()?));
+            topology.entrances.extend(asked.map(String::from));
+            for (instance, count) in count_messages(&seen.entries, period) {
+                topology
+                    .messages
+                    .extend(seen.suite(instance).map(|suite| (suite.into(), count)));
             }
         }
         topology.is_reached = !topology.entrances.is_empty();
@@ -65,7 +62,14 @@ impl Topology {
     }
 
     /// Restarts show connections that were idle, or that are made only at the start.
-    pub fn learn(&mut self, seen: &Observation) {
+    pub fn learn(&mut self, seen: &Trace) {
+        for change in seen.changes() {
+            let state = change.state;
+            if let Some(ports) = &state.ports {
+                let listeners = self.graph.listeners.entry(change.suite.into()).or_default();
+                listeners.extend(ports.difference(&state.loopback_ports));
+            }
+        }
         for entry in &seen.entries {
             if let Observed::Flow(flow) = &entry.observed
                 && (flow.refused == 0 || flow.attempts > flow.refused)
@@ -99,7 +103,7 @@ impl Topology {
             .listeners
             .get(server)
             .filter(|ports| !ports.is_empty() && protocol == Protocol::Tcp);
-        if known.map_or(port < FIRST_EPHEMERAL_PORT, |it| it.contains(&port)) {
+        if known.is_none_or(|ports| ports.contains(&port)) {
             self.graph.connect(client, server).insert((port, protocol));
         }
     }
@@ -126,9 +130,10 @@ impl Topology {
             entrances.extend(suites.filter(|it| self.clients(it).is_empty()));
         }
         // A member that only runs the check is a client like the workstation.
-        let clients = entrances
-            .iter()
-            .filter(|it| self.fixed_ports(it).is_empty() || settings.from.as_ref() == Some(it));
+        let clients = entrances.iter().filter(|member| {
+            let is_server = self.entrances.contains(*member) || self.ports(member).next().is_some();
+            !is_server || settings.from.as_ref() == Some(member)
+        });
         let asked: Vec<_> = clients
             .flat_map(|client| self.graph.servers(client))
             .map(String::from)
@@ -143,13 +148,61 @@ impl Topology {
         clients
     }
 
-    fn fixed_ports(&self, member: &str) -> Vec<&u16> {
-        self.graph
-            .listeners
-            .get(member)
+    /// The TCP ports on which others can reach `member`.
+    fn ports(&self, member: &str) -> impl Iterator<Item = &u16> {
+        self.graph.listeners.get(member).into_iter().flatten()
+    }
+
+    /// A leader can have more ports than its followers, and any member can have random ones.
+    fn share_port(&self, first: &str, second: &str) -> bool {
+        self.ports(first)
+            .any(|port| self.ports(second).any(|other| other == port))
+    }
+
+    fn has_same_program(stack: &Stack, first: &Instance, second: &Instance) -> bool {
+        let outline = &stack.outline;
+        match outline
+            .service_of(&first.suite)
+            .zip(outline.service_of(&second.suite))
+        {
+            Some((first, second)) => first.same_program_as == second.same_program_as,
+            None => first.roles == second.roles,
+        }
+    }
+
+    /// Whether a member outside of `group` could be its standby, although the map does not show that.
+    fn has_lookalike(&self, stack: &Stack, group: &[&Instance]) -> bool {
+        let own = &group[0].suite;
+        let mut others = stack
+            .members()
+            .filter(|other| group.iter().all(|member| member.suite != other.suite));
+        others.any(|other| {
+            let share_client = !self.clients(own).is_disjoint(&self.clients(&other.suite));
+            stem(&other.suite) == stem(own) || (share_client && self.share_port(own, &other.suite))
+        })
+    }
+
+    /// The name in a step for the replica that does the work, if the traffic shows one.
+    fn name_busiest(&self, stack: &Stack, service: &str, members: &[String]) -> Option<String> {
+        let mut counts: Vec<u64> = members
+            .iter()
+            .map(|member| self.messages.get(member).copied().unwrap_or(0))
+            .collect();
+        counts.sort_unstable();
+        let [.., second, most] = counts[..] else {
+            return None;
+        };
+        if most == 0 || (most as f64) < BUSIEST_FACTOR * second as f64 {
+            return None;
+        }
+        let all: Vec<&Instance> = stack.cluster.members.iter().map(AsRef::as_ref).collect();
+        let wanted: BTreeSet<&str> = members.iter().map(String::as_str).collect();
+        let mut names = ["", "*", "?", "??"]
             .into_iter()
-            .flat_map(|it| it.range(..FIRST_EPHEMERAL_PORT))
-            .collect()
+            .map(|pattern| format!("{service}{pattern}"));
+        let name =
+            names.find(|name| meant(name, &all).into_iter().collect::<BTreeSet<_>>() == wanted)?;
+        Some(format!("busiest:{name}"))
     }
 
     /// Two different services can have the same ports and peers, so traffic alone is not enough.
@@ -158,12 +211,13 @@ impl Topology {
         if let Some(groups) = &stack.settings.replicas {
             return groups.values().any(|it| it.contains(a) && it.contains(b));
         }
-        let has_same_program = match stack.outline.service_of(a).zip(stack.outline.service_of(b)) {
-            Some((a, b)) if a.name == b.name => return true,
-            Some((a, b)) => a.same_program_as == b.same_program_as,
-            None => first.roles == second.roles,
-        };
-        if self.fixed_ports(a) != self.fixed_ports(b) {
+        let services = stack.outline.service_of(a).zip(stack.outline.service_of(b));
+        if services.is_some_and(|(first, second)| first.name == second.name) {
+            return true;
+        }
+        let has_same_program = Self::has_same_program(stack, first, second);
+        let are_clients = self.ports(a).chain(self.ports(b)).next().is_none();
+        if !are_clients && !self.share_port(a, b) {
             return false;
         }
         let [of_a, of_b] = [a, b].map(|it| {
@@ -216,6 +270,8 @@ impl Topology {
                 .cloned()
                 .collect();
             map.services.push(Service {
+                busiest: self.name_busiest(stack, &name, &members),
+                has_lookalike: self.has_lookalike(stack, &group),
                 name,
                 members,
                 entrances,

@@ -6,8 +6,9 @@ use std::fmt;
 use banquet_sdk::{Identity, Orphan};
 use serde_json::{Map, Value};
 
+use crate::config::reproducer::{EXPERIMENT_FILE, EXPLORATION_LOCK};
 use crate::matrix::Matrix;
-use crate::state::{Error, Holder, Lock, Maker, Project};
+use crate::state::{Error, Found, Holder, Lock, Maker, Project};
 
 /// How a thing stands to the project as it is now.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,6 +108,8 @@ pub struct Facts {
     /// Names of the instances and clusters of other configurations, as `KITCHEN_YAML` chose them, that
     /// are still there.
     elsewhere: BTreeSet<String>,
+    /// An exploration that was killed, with the names of its instances and clusters.
+    abandoned: Option<(Holder, BTreeSet<String>)>,
     newer: NewerFiles,
 }
 
@@ -143,12 +146,26 @@ impl Facts {
             is_anothers.then(|| [Some(name.clone()), maker.cluster])
         });
         self.elsewhere = makers.flatten().flatten().collect();
+        self.abandoned = match Lock::look(&project.kitchen(), EXPLORATION_LOCK) {
+            Ok(Found::Killed(holder)) => Some((holder, self.list_explored())),
+            _ => None,
+        };
         self.newer = NewerFiles {
             project: project.check_format().is_err(),
             instances: project.newer_states().into_keys().collect(),
             clusters: project.newer_clusters().into_keys().collect(),
         };
         Ok(())
+    }
+
+    /// The instances and clusters that an exploration has made.
+    fn list_explored(&self) -> BTreeSet<String> {
+        let names = self.states.iter().filter_map(|(name, state)| {
+            let maker = Maker::of(state.as_ref()?)?;
+            let is_explored = maker.file?.ends_with(EXPERIMENT_FILE);
+            is_explored.then(|| [Some(name.clone()), maker.cluster])
+        });
+        names.flatten().flatten().collect()
     }
 
     /// Whether a file of a newer format may describe or need the things of `identity`.
@@ -228,6 +245,11 @@ impl Facts {
         }
         let maker = |holder: &&Holder| holder.run.as_ref() == Some(&identity.run);
         if let Some(killer) = killed.iter().find(maker) {
+            return Class::Killed(killer.clone());
+        }
+        if let Some((killer, names)) = &self.abandoned
+            && names.contains(identity.cluster.as_ref().unwrap_or(&identity.instance))
+        {
             return Class::Killed(killer.clone());
         }
         if !configured {

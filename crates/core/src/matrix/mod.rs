@@ -42,6 +42,7 @@ pub use model::step::{
 pub use model::weak_pass::{WarningCode, WeakPass};
 pub use model::window::Window;
 pub use model::workload::{Checker, Workload};
+pub(crate) use multisuites::based_on::list_setup;
 pub use names::strangers;
 pub(crate) use names::{Filter, find_overruled_exclusion, joined as instance_name};
 pub use plugins::{NoPlugins, Plugins};

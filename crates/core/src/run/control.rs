@@ -28,6 +28,8 @@ pub struct Control {
     pub is_signalled_last: bool,
     /// Set if the plan is one task with a [`Mutation`](crate::plan::Mutation).
     pub mutated_run: Option<MutatedRun>,
+    /// Whether the host ports of services lead to the cluster only for the commands of this run.
+    pub(crate) has_private_ports: bool,
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 

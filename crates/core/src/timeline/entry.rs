@@ -54,6 +54,10 @@ pub enum Observed {
         exit_code: Option<i64>,
         forced_by: Option<String>,
     },
+    /// A member has come back at another address.
+    Moved {
+        member: String,
+    },
     /// The traffic of a member cannot be counted.
     NotMeasured {
         member: String,

@@ -4,6 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::monitor::Protocol;
 
+use super::entry::{Entry, Observed};
+use super::service::Period;
+use super::traffic::Link;
+
 type Ports = BTreeSet<(u16, Protocol)>;
 
 #[derive(Default)]
@@ -57,4 +61,28 @@ impl Graph {
         }
         reached
     }
+}
+
+/// The counts of the traffic in `period`.
+pub(crate) fn list_links(entries: &[Entry], period: Period) -> impl Iterator<Item = &Link> {
+    let links = entries
+        .iter()
+        .filter_map(move |entry| match &entry.observed {
+            Observed::Traffic(traffic) if traffic.is_inside(entry.at, period) => {
+                Some(&traffic.links)
+            }
+            _ => None,
+        });
+    links.flatten()
+}
+
+/// The messages that each instance has exchanged with others in `period`.
+pub(crate) fn count_messages(entries: &[Entry], period: Period) -> BTreeMap<&str, u64> {
+    let mut counts = BTreeMap::new();
+    for link in list_links(entries, period).filter(|link| link.from != link.to) {
+        for instance in link.from.iter().chain(&link.to) {
+            *counts.entry(instance.as_str()).or_default() += link.messages;
+        }
+    }
+    counts
 }

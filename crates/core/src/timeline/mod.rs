@@ -15,6 +15,6 @@ pub(crate) mod units;
 pub use entry::{Entry, Observed};
 pub use file::FILE_NAME;
 pub(crate) use file::{Listener, Timeline};
-pub(crate) use graph::Graph;
+pub(crate) use graph::{Graph, count_messages, list_links};
 pub use reader::{Line, Reader, open};
 pub use service::{Availability, NamedOperation, Period, Repetitions, Unsteady};

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::monitor::Protocol;
 use serde::{Deserialize, Serialize};
 
+use super::service::Period;
+
 /// The name of an instance, or `None` for the workstation.
 pub type Node = Option<String>;
 
@@ -35,6 +37,13 @@ pub struct Link {
     pub packets: u64,
     pub attempts: u64,
     pub messages: u64,
+}
+
+impl TrafficPeriod {
+    /// Whether most of it is inside of `period`, if it has `ended` at that time.
+    pub(crate) fn is_inside(&self, ended: u64, period: Period) -> bool {
+        (period.began..=period.ended).contains(&self.began.midpoint(ended))
+    }
 }
 
 /// The queries of a member to name servers.

@@ -25,6 +25,8 @@ pub use names::{LocalNames, file_name_key, portable_mode, slashed, split_drive, 
 pub use networks::{Network, networks};
 #[cfg(target_os = "linux")]
 pub(crate) use unix::namespace::enter_new_network_namespace;
+#[cfg(target_os = "linux")]
+pub(crate) use unix::redirect::with_redirections;
 #[cfg(unix)]
 pub use unix::{files::*, identity::*, process::*, socket, terminal};
 #[cfg(windows)]
@@ -63,6 +65,14 @@ pub fn needs_unix(feature: &str, alternative: &str) -> Result<()> {
         return Err(Error::unsupported(message).hint(alternative));
     }
     Ok(())
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn with_redirections<T>(
+    _: ports::Redirections,
+    _: impl FnOnce() -> std::io::Result<T>,
+) -> std::io::Result<T> {
+    Err(std::io::Error::other("only Linux can redirect its ports"))
 }
 
 /// `text` as one argument for the shell of [`shell`].

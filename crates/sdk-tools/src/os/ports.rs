@@ -1,10 +1,11 @@
 //! The ports of the workstation: who has them, and a lock by which runs take turns.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
 use std::time::Duration;
 use std::{fs, io};
 
+use serde::{Deserialize, Serialize};
 use tokio::net::TcpSocket;
 
 use crate::procfs::process_ids;
@@ -49,6 +50,32 @@ impl PortLock {
             Err(fs::TryLockError::WouldBlock) => Ok(None),
             Err(fs::TryLockError::Error(error)) => Err(error),
         }
+    }
+}
+
+/// Loopback addresses that lead to other ports of 127.0.0.1, for one command and its descendants.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Redirections(BTreeMap<SocketAddr, u16>);
+
+impl Redirections {
+    /// The variable of a command that has them as JSON. The command itself does not get it.
+    pub const VARIABLE: &str = "KITCHEN_REDIRECTED_PORTS";
+
+    pub fn add(&mut self, address: SocketAddr, port: u16) {
+        self.0.insert(address, port);
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The port to which a connection to `address` leads.
+    pub fn find(&self, address: SocketAddr) -> Option<u16> {
+        let host = match address.ip().to_canonical() {
+            host if host.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
+            host => host,
+        };
+        self.0.get(&SocketAddr::new(host, address.port())).copied()
     }
 }
 

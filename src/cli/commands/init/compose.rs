@@ -78,6 +78,7 @@ fn render(project: &Project, outline: &Outline) -> String {
     }
     text += "  mounts: private  # tests write to copies; list exceptions in `shared`\n";
     text += "  ports: publish   # the host ports lead to the cluster under test\n";
+    text += "\nexplore:\n  fail_on: damage  # `kitchen explore` lists delays, and fails only for what lasts\n";
     let mut services = Vec::from_iter(
         outline
             .services

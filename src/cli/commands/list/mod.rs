@@ -13,6 +13,7 @@ use clap::Args;
 use crate::cli::args::{Common, Names, duration};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
+use crate::cli::exploration::Exploration;
 use crate::cli::loaded::Loaded;
 use crate::cli::partition::Split;
 use crate::cli::runtime::runtime;
@@ -56,8 +57,14 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
             "The --debug flag on the list subcommand is deprecated, please use `kitchen diagnose'.",
         ));
     }
-    let loaded = Loaded::read(&list.common)?;
-    let (session, selection) = (&loaded.session, select(&loaded, list)?);
+    let exploration = Exploration::find(&list.common)?;
+    let stand_in = exploration.as_ref().filter(|found| !found.has_own_file);
+    let loaded = Loaded::read(stand_in.map_or(&list.common, |found| &found.common))?;
+    let session = &loaded.session;
+    let mut selection = select(&loaded, list)?;
+    if let Some(exploration) = exploration.as_ref().filter(|found| found.is_unfinished) {
+        add_exploration(exploration, list, &mut selection)?;
+    }
     let mut out = io::BufWriter::new(mask::out_as(list.json));
     if list.bare {
         for name in selection.names() {
@@ -91,6 +98,31 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
     Ok(Exit::Success)
 }
 
+/// Adds the copies that only the file of the exploration knows.
+fn add_exploration(
+    exploration: &Exploration,
+    list: &List,
+    selection: &mut Selection,
+) -> Result<(), CliError> {
+    mask::note(if exploration.is_running {
+        "-----> An exploration is running."
+    } else {
+        "-----> An exploration did not finish. `kitchen destroy` removes its machines."
+    });
+    if !list.names.are_all() || list.split.partition.is_some() {
+        return Ok(());
+    }
+    let mut copies = exploration.select_all()?;
+    if list.instances == Some(true) {
+        copies = Selection {
+            instances: copies.members(),
+            clusters: Vec::new(),
+        };
+    }
+    selection.add(copies);
+    Ok(())
+}
+
 fn select(loaded: &Loaded, list: &List) -> Result<Selection, CliError> {
     let only = |instances| Selection {
         clusters: Vec::new(),
@@ -114,7 +146,10 @@ fn print_warnings(session: &Session, selection: &Selection) {
             "-----> {cluster} is not whole: {message}. {advice}"
         ));
     }
-    let strays = session.strays();
+    let mut strays = session.strays();
+    strays
+        .clusters
+        .retain(|stray| selection.names().all(|name| name != stray.name));
     if !strays.is_empty() {
         let names = strays.descriptions().join(", ");
         mask::note(&format!(

@@ -211,6 +211,7 @@ impl Loop<'_> {
             test_base_path,
             strict,
             directory: _,
+            file: _,
         } = &self.watch.common;
         let mut command = Command::new(std::env::current_exe()?);
         command

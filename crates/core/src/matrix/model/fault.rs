@@ -99,6 +99,28 @@ pub enum Choice {
     Rest,
 }
 
+impl Choice {
+    /// The released type cannot get a variant, so `busiest:S` is a role with this command.
+    const BUSIEST: &str = "exit 1 # busiest";
+
+    pub(crate) fn busiest_of(suites: &[String]) -> Self {
+        Self::Asked {
+            role: serde_json::json!(suites).to_string(),
+            command: Self::BUSIEST.into(),
+        }
+    }
+
+    /// The suites of `busiest:S`.
+    pub(crate) fn as_busiest(&self) -> Option<Vec<String>> {
+        match self {
+            Self::Asked { role, command } if command == Self::BUSIEST => {
+                serde_json::from_str(role).ok()
+            }
+            _ => None,
+        }
+    }
+}
+
 /// The word before the colon in `any:web*`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Share {

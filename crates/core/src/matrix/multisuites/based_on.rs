@@ -6,6 +6,7 @@ use crate::config::based_on::KEY;
 use crate::config::file_keys::TOP;
 use crate::config::{Config, Node, Problem, Problems, Severity};
 use crate::matrix::model::cluster::Matrix;
+use crate::matrix::model::step::{Step, StepNode};
 use crate::matrix::values::fields::Fields;
 
 pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: &mut Problems) {
@@ -18,6 +19,8 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
         fields.number("after"),
         fields.take("steps").and_then(Node::as_list),
     );
+    let setup = fields.take("setup").and_then(Node::as_list);
+    let setup = setup.map(|names| names.iter().filter_map(Node::as_str).collect());
     fields.take("compose");
     fields.finish("`based_on`");
     if problems
@@ -27,8 +30,30 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
     {
         return;
     }
-    if let Err(message) = select(matrix, names, after, steps) {
+    if let Err(message) = select(matrix, names, after, setup, steps) {
         problems.push(Problem::error(message).at(&config.sources, config.tree[KEY].key, "here"));
+    }
+}
+
+/// The names of the steps before the first one with a fault or a `destroy`.
+pub(crate) fn list_setup(steps: &[StepNode]) -> Vec<String> {
+    let setup = steps.iter().take_while(|node| !node.has(&Step::disturbs));
+    setup.map(name_step).collect()
+}
+
+/// It has no command or setting, because the fix of a bug may change those.
+fn name_step(node: &StepNode) -> String {
+    let options = node.options();
+    let group_text = options.group.as_ref().map(|group| &group.text);
+    if let Some(name) = options.name.as_ref().or(group_text) {
+        return name.clone();
+    }
+    match node {
+        StepNode::Step(step) => step.text.clone(),
+        StepNode::Block(block) => {
+            let first = block.shape.children().next();
+            first.map(name_step).unwrap_or_default()
+        }
     }
 }
 
@@ -36,6 +61,7 @@ fn select(
     matrix: &mut Matrix,
     names: [Option<String>; 3],
     after: Option<usize>,
+    setup: Option<Vec<&str>>,
     steps: Option<&[Node]>,
 ) -> Result<(), String> {
     let ([Some(file), Some(multisuite), Some(platform)], Some(steps)) = (names, steps) else {
@@ -56,7 +82,22 @@ fn select(
     let cluster =
         cluster.ok_or_else(|| format!("{file} has no multisuite `{multisuite}` on {platform}"))?;
     let own = cluster.steps.len().saturating_sub(steps.len());
-    let after = after.unwrap_or(own);
+    let after = match (after, setup) {
+        (Some(_), Some(_)) => return Err("`based_on` takes `after` or `setup`, not both".into()),
+        (_, Some(required)) => {
+            let present = list_setup(&cluster.steps[..own]);
+            let mut remaining = present.iter();
+            let is_missing = |name: &&&str| !remaining.any(|step| step == **name);
+            if let Some(name) = required.iter().find(is_missing) {
+                return Err(format!(
+                    "{file} has changed: the step `{name}` no longer runs in this order before the first fault. \
+                     If this test does not need it, remove it from `setup`"
+                ));
+            }
+            present.len()
+        }
+        (after, None) => after.unwrap_or(own),
+    };
     if after > own {
         return Err(format!(
             "`after` is {after}, but the last step of {} is number {own}",

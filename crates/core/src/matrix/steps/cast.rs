@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use super::group::{Group, into_block};
-use super::names::{is_pattern, meant, plain, share};
+use super::names::{Selector, is_pattern, meant, plain, share};
 use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
 use crate::matrix::model::fault::Choice;
@@ -137,8 +137,16 @@ impl Cast<'_> {
     }
 
     fn choice(&mut self, name: &str, span: Span, candidates: &mut Vec<String>) -> Choice {
-        if let Some((share, of)) = share(name) {
-            return Choice::Share(share, Box::new(self.choice(of, span, candidates)));
+        match share(name) {
+            Some((Selector::Random(share), of)) => {
+                return Choice::Share(share, Box::new(self.choice(of, span, candidates)));
+            }
+            Some((Selector::Busiest, of)) => {
+                let suites = self.meant(of, span);
+                candidates.extend(suites.clone());
+                return Choice::busiest_of(&suites);
+            }
+            None => {}
         }
         let asked = self.roles.get(plain(name)).map(|command| Choice::Asked {
             role: plain(name).into(),

@@ -28,15 +28,25 @@ pub(crate) fn meant<'a>(name: &str, members: &[&'a Instance]) -> Vec<&'a str> {
     }
 }
 
+/// How a step chooses among members when it runs.
+#[derive(Clone, Copy)]
+pub(super) enum Selector {
+    Random(Share),
+    Busiest,
+}
+
 /// The two parts of `any:web*`.
-pub(super) fn share(name: &str) -> Option<(Share, &str)> {
-    match name.split_once(':')? {
-        ("any", of) => Some((Share::Any, of)),
-        ("minority", of) => Some((Share::Minority, of)),
-        ("half", of) => Some((Share::Half, of)),
-        ("majority", of) => Some((Share::Majority, of)),
-        _ => None,
-    }
+pub(super) fn share(name: &str) -> Option<(Selector, &str)> {
+    let (word, of) = name.split_once(':')?;
+    let selector = match word {
+        "any" => Selector::Random(Share::Any),
+        "minority" => Selector::Random(Share::Minority),
+        "half" => Selector::Random(Share::Half),
+        "majority" => Selector::Random(Share::Majority),
+        "busiest" => Selector::Busiest,
+        _ => return None,
+    };
+    Some((selector, of))
 }
 
 /// `name` without `role:`.

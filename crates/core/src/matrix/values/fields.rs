@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use super::notation::{self, Quantity};
 use crate::config::key::Key;
 use crate::config::misplaced::find_inner_hint;
+use crate::config::reproducer::EXPERIMENT_FILE;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
 use crate::matrix::model::time_limit::TimeLimit;
 
@@ -208,6 +209,8 @@ impl<'a, 'p> Fields<'a, 'p> {
     pub fn limit(&mut self, key: &'static str) -> Option<TimeLimit> {
         let length = self.span(key)?;
         let place = self.sources.place(self.map.get(key)?.node.span);
+        // The user has not written the file of an experiment, and it does not stay.
+        let place = place.filter(|place| !place.source.path.ends_with(EXPERIMENT_FILE));
         let place = place.map(|place| format!(", {}", place.shown()));
         let from = format!("`{key}`{}", place.unwrap_or_default());
         Some(TimeLimit::new(length, from))

@@ -6,6 +6,7 @@ use banquet_sdk::Exec;
 use banquet_sdk_tools::tasks::join_all;
 use futures::future::BoxFuture;
 
+use super::busiest::find_busiest;
 use crate::event::Cause;
 use crate::matrix::Choice;
 use crate::outcome::Failure;
@@ -100,6 +101,9 @@ struct Chooser<'a> {
 impl<'a> Chooser<'a> {
     fn choose<'b>(&'b self, choice: &'b Choice) -> BoxFuture<'b, Result<Vec<&'a Member>, Failure>> {
         Box::pin(async move {
+            if let Some(suites) = choice.as_busiest() {
+                return self.choose_busiest(&suites).map(|member| vec![member]);
+            }
             match choice {
                 Choice::Among(suites) => Ok(self.among(suites)),
                 Choice::Rest => Ok(self.free.clone()),
@@ -150,6 +154,22 @@ impl<'a> Chooser<'a> {
                 }
             }
         })
+    }
+
+    fn choose_busiest(&self, suites: &[String]) -> Result<&'a Member, Failure> {
+        let members = self.among(suites).into_iter();
+        let instances: Vec<&str> = members.map(|member| &*member.instance.name).collect();
+        let recorder = &self.job.recorder;
+        let busiest = recorder.read(|evidence| find_busiest(evidence, &instances));
+        busiest
+            .and_then(|instance| self.job.members.named(instance))
+            .ok_or_else(|| {
+                let message = format!("{}: none of these members had traffic", self.step.text);
+                Failure::new(Cause::Config, message).hint(
+                    "`busiest` counts the messages during the last check before the fault. Put a check \
+                     that uses them before it, and use a driver that measures traffic.",
+                )
+            })
     }
 
     fn among(&self, suites: &[String]) -> Vec<&'a Member> {

@@ -3,6 +3,7 @@
 
 pub(crate) mod address_book;
 mod addresses;
+mod busiest;
 mod choice;
 pub(super) mod command;
 mod container_starts;

@@ -23,6 +23,7 @@ use crate::run::members::service;
 use crate::run::services::health::{check_services, is_service};
 use crate::state;
 use crate::state::{Impact, Site};
+use crate::timeline::Observed;
 
 /// Faults of processes end with the processes.
 pub(super) async fn ended_with_power(
@@ -282,6 +283,10 @@ pub(super) async fn rejoin(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let now = member.state();
+    if now.address() != before.address() {
+        let member = member.instance.name.clone();
+        job.record(&scope.step, Observed::Moved { member });
+    }
     if is_service(job, member) {
         // Heartbeats look the address up at once.
         job.look_around();

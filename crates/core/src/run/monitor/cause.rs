@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use banquet_sdk::{Exec, Shell, wording};
+use banquet_sdk::{Exec, Shell, Stream, wording};
 use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
 use banquet_sdk_tools::{Gather, Secrets, escapes};
@@ -13,6 +13,7 @@ use super::readiness::probe_all;
 use super::state::{Depth, READ_LIMIT};
 use super::traffic::Refusal;
 use super::units::read_units;
+use crate::event::EventKind;
 use crate::outcome::{Failure, FailureKind};
 use crate::plan::DestroyPolicy;
 use crate::run::engine::context::quiet_context;
@@ -93,16 +94,30 @@ pub(crate) async fn explain(
         let hints = describe_logs(job, member, read_files(job, member), &failure).await;
         failure.hints.extend(hints);
     }
-    // An exploration removes the machines, so nobody can look at their logs later.
-    if job.run.control.is_exploration() {
-        let logs = job
-            .members
-            .living()
-            .map(|it| describe_logs(job, it, read_files(job, it), &failure));
-        let hints = join_all(logs).await.concat();
-        failure.hints.extend(hints);
-    }
+    print_logs_for_exploration(job).await;
     failure
+}
+
+/// Sends the end of each machine's logs as its output. An exploration removes the machines, so nobody
+/// can look at them later. It also asks before its steps, to know which lines are old.
+pub(super) async fn print_logs_for_exploration(job: &Job<'_>) {
+    if !job.run.control.is_exploration() {
+        return;
+    }
+    let scope = &Scope::new(&job.run.stop.soon);
+    let printing = job.members.living().map(|member| async move {
+        let logs = timeout(LOG_LIMIT, read_files(job, member)).await;
+        let lines = logs.into_iter().flatten().flat_map(|(_, lines)| lines);
+        for line in lines {
+            job.send(EventKind::Printed {
+                place: job.place(&member.instance, scope),
+                stream: Stream::Out,
+                text: mask_apparent_secrets(&job.run.sink.secrets.mask(&line)),
+            })
+            .await;
+        }
+    });
+    join_all(printing).await;
 }
 
 /// For a failure of the whole run, unless it is that of a step.
@@ -252,7 +267,9 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
         });
         hints.extend(describe_logs(job, member, read_files(job, member), failure).await);
     }
-    if let Some(member) = members.first().filter(|it| can_run_commands(job, it)) {
+    if let Some(member) = members.first().filter(|it| can_run_commands(job, it))
+        && !job.run.control.is_exploration()
+    {
         let condition = if job.task.cleanup == Some(DestroyPolicy::Always) {
             ", after a run without `--destroy=always`"
         } else {

@@ -7,6 +7,7 @@ use banquet_sdk::link_control::Effect;
 use banquet_sdk::monitor::Effort;
 use futures::FutureExt;
 
+use super::cause::print_logs_for_exploration;
 use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
@@ -111,6 +112,7 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     } else {
         monitor.request(Depth::Monitors);
     }
+    print_logs_for_exploration(job).boxed().await;
     // The driver has waited for the health of its services.
     for member in job.members.living().filter(|it| is_service(job, it)) {
         if job

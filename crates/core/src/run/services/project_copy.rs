@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 
 use banquet_sdk::Context;
-use banquet_sdk::project_copy::ProjectCopy;
+use banquet_sdk::project_copy::{ProjectCopy, Publisher};
 use banquet_sdk_tools::scratch::Scratch;
 
 use super::health::service_driver;
@@ -48,6 +48,13 @@ pub(in crate::run) fn describe_services(job: &mut Job<'_>) {
             .filter(|it| job.members.of_suite(&it.suite).is_some()),
     );
     ports.sort_by_key(|it| it.host.is_empty());
+    if job.run.control.has_private_ports {
+        for port in &mut ports {
+            if !port.is_udp && !port.host.is_empty() {
+                port.publisher = Publisher::Kitchen;
+            }
+        }
+    }
     let named = ports
         .iter()
         .filter(|it| !it.is_udp)

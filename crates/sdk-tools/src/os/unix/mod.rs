@@ -8,5 +8,7 @@ pub mod namespace;
 pub mod process;
 mod process_table;
 mod pty;
+#[cfg(target_os = "linux")]
+pub mod redirect;
 pub mod socket;
 pub mod terminal;

@@ -129,6 +129,7 @@ impl Access {
             is_for_variables_only: command.is_for_variables_only,
             wrappers: prepare_wrappers(job).await?,
             module_variables: list_module_variables(job, command.own)?,
+            redirections: job.ports.redirections(),
         }));
         Ok(Self {
             scope,

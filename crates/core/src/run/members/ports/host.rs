@@ -27,6 +27,12 @@ pub(in crate::run) async fn claim_host_ports(job: &Job<'_>) -> Result<(), Failur
             .iter()
             .filter(|it| it.publisher != Publisher::Nobody),
     );
+    if job.run.control.has_private_ports {
+        for port in wanted {
+            job.ports.add_private_forward(port, Forward::bind()?);
+        }
+        return Ok(());
+    }
     // All runs take their ports in the same order, so no two wait for each other.
     for number in BTreeSet::from_iter(
         wanted
@@ -82,12 +88,15 @@ async fn open(job: &Job<'_>, port: &ServicePort, number: u16) -> Result<(), Fail
     if find_other_server(job, port).await.is_some() {
         sleep(POLL).await;
         if let Some(server) = find_other_server(job, port).await {
-            return Err(Failure::new(
-                Cause::Infrastructure,
-                format!("{subject} is in use by {server}"),
-            )
-            .hint("Stop it; if it is your own project, run `docker compose stop`.")
-            .hint("Or remove `ports: publish`, and let tests use `KITCHEN_SERVICE_PORT_NUMBER`."));
+            let message = format!("{subject} is in use by {server}");
+            let failure = Failure::new(Cause::Infrastructure, message)
+                .hint("Stop it; if it is your own project, run `docker compose stop`.");
+            if job.run.control.is_exploration() {
+                return Err(failure);
+            }
+            return Err(failure.hint(
+                "Or remove `ports: publish`, and let tests use `KITCHEN_SERVICE_PORT_NUMBER`.",
+            ));
         }
     }
     if port.publisher == Publisher::Kitchen {

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use banquet_sdk::Environment;
 use banquet_sdk::project_copy::{Publisher, ServicePort};
-use banquet_sdk_tools::os::ports::PortLock;
+use banquet_sdk_tools::os::ports::{PortLock, Redirections};
 use banquet_sdk_tools::process::PATH_PREFIX;
 use regex::{Captures, Regex};
+use serde_json::json;
 use tokio::sync::{Notify, OnceCell};
 
 use super::forward::Forward;
@@ -30,6 +31,7 @@ pub(crate) struct PortTable {
     /// The named ports that only the files of services have.
     pub implicit: BTreeSet<MemberPort>,
     host_forwards: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
+    redirections: Mutex<Redirections>,
     /// By host port. As the last field, they outlive the forwards.
     claims: Mutex<HashMap<u16, PortLock>>,
 }
@@ -60,6 +62,18 @@ impl PortTable {
         locked(&self.host_forwards).push((port, forward));
     }
 
+    /// Leads the host addresses of `port` to `forward`, for the commands of this job alone.
+    pub(super) fn add_private_forward(&self, port: &ServicePort, forward: Forward) {
+        for address in &port.host {
+            locked(&self.redirections).add(*address, forward.address.port());
+        }
+        self.add_host_forward((port.suite.clone(), port.port), forward);
+    }
+
+    pub(super) fn redirections(&self) -> Redirections {
+        locked(&self.redirections).clone()
+    }
+
     pub(super) fn host_forwards(&self) -> Vec<(MemberPort, Arc<Forward>)> {
         locked(&self.host_forwards).clone()
     }
@@ -69,7 +83,9 @@ impl PortTable {
     }
 
     pub fn is_claimed(&self, host_port: u16) -> bool {
+        let address = (Ipv4Addr::LOCALHOST, host_port).into();
         locked(&self.claims).contains_key(&host_port)
+            || locked(&self.redirections).find(address).is_some()
     }
 
     /// The TCP port of a service to which `address` leads.
@@ -109,6 +125,7 @@ pub(crate) struct Forwarded {
     pub wrappers: Option<PathBuf>,
     /// The variables that lead the command to the deployments of the members' modules.
     pub module_variables: BTreeMap<String, String>,
+    pub redirections: Redirections,
 }
 
 impl Forwarded {
@@ -125,6 +142,9 @@ impl Forwarded {
                     .unwrap_or_else(|_| directory.into())
                     .to_string_lossy(),
             );
+        }
+        if !self.redirections.is_empty() {
+            environment.insert(Redirections::VARIABLE, json!(self.redirections).to_string());
         }
         for ((suite, port), address) in &self.addresses {
             environment.insert(port_variable(suite, *port), address.to_string());

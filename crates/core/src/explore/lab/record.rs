@@ -11,9 +11,9 @@ use banquet_sdk::{CaseStatus, TestCase};
 use banquet_sdk_tools::private;
 use jiff::Timestamp;
 
-use super::results::{Exploration, Finding};
-use super::stack::Stack;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};
+use crate::explore::results::{Exploration, Finding};
+use crate::explore::stack::Stack;
 use crate::plan::Plan;
 use crate::record::{Keep, Runs, StepWords, Writer};
 use crate::timeline::{Entry, Timeline};
@@ -21,7 +21,7 @@ use crate::verdict::Verdict;
 use crate::verdict::progress::Progress;
 use crate::verdict::text::count_of;
 
-pub(super) struct Record {
+pub(in crate::explore) struct Record {
     writer: Writer,
     timeline: Timeline,
     progress: Progress,
@@ -184,11 +184,11 @@ impl Record {
             instance: None,
             step: vec![number],
         };
-        let title = format!("{} {}", finding.rule.word(), finding.members.join(" "));
+        let title = format!("{} {}", finding.rule, finding.members.join(" "));
         let failure = Failure::new(Cause::Verify, &finding.message)
             .hint(format!("Reproducer: {}", finding.reproducer));
         let case = TestCase {
-            name: finding.fault.word().into(),
+            name: finding.fault.clone(),
             status: CaseStatus::Failed,
             duration: None,
             message: None,

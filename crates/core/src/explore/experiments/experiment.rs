@@ -1,0 +1,324 @@
+//! A scenario, and an experiment: one form of a scenario on its targets.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::script::Script;
+use super::survey::Survey;
+use super::target::{Cast, Target};
+
+/// More than the 30 seconds after which many clients give up.
+const LONG: Duration = Duration::from_secs(35);
+/// A group is split into so many parts, to find the service that matters.
+const GROUP_PARTS: usize = 3;
+
+/// A kind of bug. The schedule wants each one tried on each service, and two findings with different
+/// hazards need other evidence to be merged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::explore) enum Hazard {
+    /// A bug of the target.
+    Own(&'static str),
+    /// A bug of its clients, so it is unlikely if the target has none.
+    OfClients(&'static str),
+}
+
+impl Hazard {
+    pub fn name(self) -> &'static str {
+        let (Self::Own(name) | Self::OfClients(name)) = self;
+        name
+    }
+}
+
+/// The ways in which every scenario can be varied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::explore) enum Form {
+    Plain,
+    /// No check runs during the fault.
+    Idle,
+    /// The fault hits while the check runs without a pause.
+    Busy,
+    Long,
+    /// Twice as long. Single replicas do not get it.
+    Longer,
+}
+
+impl Form {
+    fn word(self) -> Option<&'static str> {
+        match self {
+            Self::Plain => None,
+            Self::Idle => Some("idle"),
+            Self::Busy => Some("busy"),
+            Self::Long => Some("long"),
+            Self::Longer => Some("longer"),
+        }
+    }
+}
+
+/// What a scenario does to its targets. It decides which rules apply, and which findings can have one cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::explore) enum Effect {
+    SwitchesOff,
+    /// The target neither answers nor reaches its servers.
+    Silences,
+    /// Both targets are out at once.
+    TakesBoth,
+    /// The target is replaced within one step.
+    Replaces,
+    /// The client starts while the server of the link is off.
+    Reorders,
+    CutsLink,
+    /// A delay adds up over the round trips of a check.
+    SlowsLink,
+}
+
+pub(in crate::explore) struct Scenario {
+    /// The `fault` of the results, and its column in the table.
+    pub fault: &'static str,
+    /// The `variation` of its plain form. It tells scenarios with the same `fault` apart.
+    pub variation: &'static str,
+    /// Follows the fault and the target in the name of an experiment.
+    pub suffix: fn(&Cast) -> String,
+    /// A noun phrase. The second argument is "long " or empty.
+    pub describe: fn(&Cast, &str) -> String,
+    pub casts: fn(&Survey) -> Vec<Cast>,
+    /// A long form on many services at once, which takes no more time than on one.
+    pub group: fn(&Survey) -> Option<(Cast, Form)>,
+    pub steps: fn(&Cast, Form) -> Script,
+    pub effect: Effect,
+    /// The least time between the faults and the repairs of the plain form.
+    pub length: Duration,
+    /// The time that it takes besides, on a cluster that starts at once.
+    pub cost: Duration,
+    pub hazards: &'static [Hazard],
+    /// The worth of trying one of its hazards on a service for the first time.
+    pub worth: f64,
+    /// Forms that have bugs of their own.
+    pub forms: &'static [Form],
+    /// Forms that seldom show more. They fill the rest of the budget.
+    pub spare_forms: &'static [Form],
+    /// The experiments that it includes. If one of them shows a bug too, that one is the finding.
+    pub milder: fn(&Cast) -> Vec<Experiment>,
+    /// Whether it shows its bugs only if it hits a request at the right moment.
+    pub needs_luck: bool,
+    /// Whether clients can fail under it for another reason than under its milder forms, with the same
+    /// symptom. Their findings then keep separate reproducers.
+    pub is_distinct: bool,
+}
+
+impl Scenario {
+    /// The usual values.
+    pub const BASE: Self = Self {
+        fault: "",
+        variation: "brief",
+        suffix: |_| String::new(),
+        describe: |_, _| String::new(),
+        casts: Survey::members,
+        group: |_| None,
+        steps: |_, _| Script::default(),
+        effect: Effect::SwitchesOff,
+        length: Duration::from_secs(2),
+        cost: Duration::from_secs(5),
+        hazards: &[],
+        worth: 1.0,
+        forms: &[],
+        spare_forms: &[],
+        milder: |_| Vec::new(),
+        needs_luck: false,
+        is_distinct: false,
+    };
+
+    pub fn is_of_link(&self) -> bool {
+        matches!(
+            self.effect,
+            Effect::Reorders | Effect::CutsLink | Effect::SlowsLink
+        )
+    }
+
+    /// Its plain form on one target.
+    pub fn on(&'static self, target: &Target) -> Experiment {
+        Experiment::new(self, Form::Plain, Cast::one(target))
+    }
+}
+
+#[derive(Clone)]
+pub(in crate::explore) struct Experiment {
+    pub scenario: &'static Scenario,
+    pub form: Form,
+    pub cast: Cast,
+    /// The fault lasts at least this long, because of a measured start or a request that hung.
+    pub least_length: Duration,
+    /// Whether the check runs during the fault.
+    pub has_requests: bool,
+    /// The check must pass for at least this time afterwards.
+    pub least_aftermath: Duration,
+    /// The rules that it does not judge, because their result for its services is known.
+    pub skipped_rules: Vec<&'static str>,
+}
+
+impl Experiment {
+    pub fn new(scenario: &'static Scenario, form: Form, cast: Cast) -> Self {
+        Self {
+            scenario,
+            form,
+            cast,
+            least_length: Duration::ZERO,
+            has_requests: form != Form::Idle,
+            least_aftermath: Duration::ZERO,
+            skipped_rules: Vec::new(),
+        }
+    }
+
+    pub fn with_form(&self, form: Form) -> Self {
+        Self::new(self.scenario, form, self.cast.clone())
+    }
+
+    pub fn with_cast(&self, cast: Cast) -> Self {
+        Self {
+            cast,
+            ..self.clone()
+        }
+    }
+
+    /// It identifies the experiment, also between runs and releases.
+    pub fn name(&self) -> String {
+        let suffix = (self.scenario.suffix)(&self.cast);
+        let form = self.form.word().map(|word| format!(", {word}"));
+        let fault = self.scenario.fault;
+        format!("{fault} {}{suffix}{}", self.row(), form.unwrap_or_default())
+    }
+
+    /// The same for all replicas of a service.
+    pub fn kind(&self) -> String {
+        let services: Vec<&str> = self.cast.services().map(String::as_str).collect();
+        let fault = self.scenario.fault;
+        format!("{fault} {} {}", self.variation(), services.join(" "))
+    }
+
+    pub fn variation(&self) -> &'static str {
+        self.form.word().unwrap_or(self.scenario.variation)
+    }
+
+    /// Its row in the table.
+    pub fn row(&self) -> String {
+        let Cast { target, other } = &self.cast;
+        if self.scenario.is_of_link() {
+            format!("{} > {}", target.name, other.name)
+        } else {
+            target.name.clone()
+        }
+    }
+
+    /// A noun phrase, such as "a pause of db".
+    pub fn describe(&self) -> String {
+        let long = if self.is_long() { "long " } else { "" };
+        let event = (self.scenario.describe)(&self.cast, long);
+        match self.form {
+            Form::Idle => format!("{event}, without requests"),
+            Form::Busy => format!("{event}, under traffic"),
+            Form::Plain | Form::Long | Form::Longer => event,
+        }
+    }
+
+    pub fn is_long(&self) -> bool {
+        matches!(self.form, Form::Long | Form::Longer)
+    }
+
+    pub fn needs_luck(&self) -> bool {
+        self.scenario.needs_luck || self.form == Form::Busy
+    }
+
+    /// The least time for which the fault is in force.
+    pub fn length(&self) -> Duration {
+        let length = match self.form {
+            Form::Long => LONG,
+            Form::Longer => 2 * LONG,
+            Form::Plain | Form::Idle | Form::Busy => self.scenario.length,
+        };
+        length.max(self.least_length)
+    }
+
+    /// Whether other replicas should do the work of its target meanwhile.
+    pub fn takes_one_replica(&self) -> bool {
+        self.cast.target.is_redundant
+            && matches!(self.scenario.effect, Effect::SwitchesOff | Effect::Silences)
+    }
+
+    /// The targets that their clients lose.
+    pub fn lost_targets(&self) -> Vec<&Target> {
+        match self.scenario.effect {
+            Effect::CutsLink | Effect::SlowsLink => vec![&self.cast.other],
+            Effect::Reorders => vec![&self.cast.target],
+            _ => self.cast.targets().collect(),
+        }
+    }
+
+    pub fn lost_services(&self) -> BTreeSet<String> {
+        let singles = self.lost_targets().into_iter().flat_map(Target::singles);
+        singles.map(|target| target.service.clone()).collect()
+    }
+
+    /// The experiments that are one step milder. The most promising one comes first.
+    pub fn list_milder(&self) -> Vec<Self> {
+        if self.cast.has_group() {
+            return self.list_smaller_groups();
+        }
+        let mut milder = match self.form {
+            Form::Plain => return (self.scenario.milder)(&self.cast),
+            Form::Longer => vec![self.with_form(Form::Long)],
+            Form::Idle | Form::Busy | Form::Long => vec![self.with_form(Form::Plain)],
+        };
+        let included = (self.scenario.milder)(&self.cast).into_iter();
+        milder.extend(included.map(|experiment| experiment.with_form(self.form)));
+        milder.retain(Self::is_offered);
+        milder
+    }
+
+    /// The same experiment on each single service or link of its groups.
+    pub fn list_parts(&self) -> Vec<Self> {
+        let mut parts = Vec::new();
+        for target in self.cast.target.singles() {
+            let others = self.cast.other.singles().iter();
+            let fitting = others.filter(|other| other.members.is_empty() || target.uses(other));
+            parts.extend(fitting.map(|other| self.with_cast(Cast::two(target, other))));
+        }
+        parts
+    }
+
+    fn is_offered(&self) -> bool {
+        let mut forms = self.scenario.forms.iter().chain(self.scenario.spare_forms);
+        self.form == Form::Plain || forms.any(|form| *form == self.form)
+    }
+
+    fn list_smaller_groups(&self) -> Vec<Self> {
+        let Cast { target, other } = &self.cast;
+        if !other.parts.is_empty() {
+            let servers = split(&other.parts).filter_map(|parts| join(parts.to_vec()));
+            let casts = servers.filter_map(|servers| Cast::of_clients(target.singles(), &servers));
+            return casts.map(|cast| self.with_cast(cast)).collect();
+        }
+        let mut milder = Vec::new();
+        let mut groups: Vec<Vec<Target>> = split(&target.parts).map(<[Target]>::to_vec).collect();
+        if self.form == Form::Plain {
+            // Each service has had this fault by itself, so the bug needs several of them.
+            for group in &mut groups {
+                let mut rest = target.parts.clone();
+                rest.retain(|part| group.iter().all(|left_out| left_out.name != part.name));
+                *group = rest;
+            }
+        } else if !self.scenario.is_of_link() {
+            milder.push(self.with_form(Form::Plain));
+        }
+        let smaller = groups.into_iter().filter_map(join);
+        milder.extend(smaller.map(|group| self.with_cast(Cast::two(&group, other))));
+        milder
+    }
+}
+
+fn split(parts: &[Target]) -> impl Iterator<Item = &[Target]> {
+    parts.chunks(parts.len().div_ceil(GROUP_PARTS))
+}
+
+fn join(parts: Vec<Target>) -> Option<Target> {
+    let names: Vec<&str> = parts.iter().map(|part| &*part.name).collect();
+    Target::group(&names.join(", "), parts)
+}

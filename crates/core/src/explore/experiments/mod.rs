@@ -1,0 +1,12 @@
+//! What an experiment is, and which one runs next.
+//!
+//! A `survey` of the map gives the `target`s of the scenarios. An `experiment` is a scenario on its targets,
+//! and `schedule` orders them. The `writer` puts the `step`s of a scenario and of the rules into one `script`.
+
+pub(super) mod experiment;
+pub(super) mod schedule;
+pub(super) mod script;
+pub(super) mod step;
+pub(super) mod survey;
+pub(super) mod target;
+pub(super) mod writer;

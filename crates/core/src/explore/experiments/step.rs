@@ -1,0 +1,186 @@
+//! The steps that scenarios and rules can use, and their form in a kitchen file.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+/// The pause between two runs of the check. A shorter one would keep a processor busy for each copy.
+const USUAL_INTERVAL: Duration = Duration::from_millis(200);
+/// The most by which a request may outlast the usual check, if no rule watches it.
+const TRAFFIC_PATIENCE: Duration = Duration::from_secs(10);
+/// The traffic goes on for this time after the steps of [`Step::UnderTraffic`] have begun.
+const TRAFFIC_TAIL: Duration = Duration::from_secs(1);
+
+/// Members are written as in a kitchen file.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::explore) enum Step {
+    Stop(String),
+    /// A stop that fails if it needs force.
+    GracefulStop(String),
+    /// The members come back at new addresses.
+    StopAndMove(String),
+    Kill(String),
+    SilentKill(String),
+    /// It does not wait until they are ready.
+    Start(String),
+    StartAndWait(String),
+    Pause(String),
+    Resume(String),
+    Recreate(String),
+    Isolate(String),
+    Cut(String, String),
+    Delay {
+        from: String,
+        to: String,
+        by: Duration,
+    },
+    Heal,
+    Sleep(Duration),
+    /// Runs the check for this time, whatever its results are.
+    Traffic(Duration),
+    /// These steps begin while the check runs without a pause.
+    UnderTraffic(Vec<Self>),
+    Probe(Probe),
+    WaitUntilReady(Duration),
+    WaitForPorts {
+        members: String,
+        timeout: Duration,
+    },
+    Prepare {
+        command: String,
+        from: Option<String>,
+    },
+    Verify(String),
+}
+
+/// Runs of the check. The fields are the keys of the step `probe`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(in crate::explore) struct Probe {
+    pub within: Option<Duration>,
+    pub count: u32,
+    pub length: Option<Duration>,
+    pub limit: Option<Duration>,
+    pub interval: Option<Duration>,
+    pub allows_errors: bool,
+    pub allows_hangs: bool,
+    /// Whether the next steps run after its failure.
+    pub may_fail: bool,
+}
+
+impl Probe {
+    /// One that cannot fail.
+    pub fn lenient(length: Duration, limit: Duration) -> Self {
+        Self {
+            count: 1,
+            length: Some(length),
+            limit: Some(limit),
+            allows_errors: true,
+            allows_hangs: true,
+            ..Self::default()
+        }
+    }
+}
+
+/// The facts about a cluster on which the text of a step depends.
+pub(in crate::explore) struct Dialect<'a> {
+    /// The keys of `probe` that name the check.
+    pub check: Option<&'a Value>,
+    /// In whole seconds.
+    pub usual_check: Duration,
+    pub has_services: bool,
+    /// The members that have `ready`.
+    pub members_with_ready: Option<String>,
+}
+
+impl Step {
+    /// Returns `None` if the cluster has no use for it.
+    pub fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
+        Some(match self {
+            Self::Stop(members) => json!(format!("stop {members}")),
+            Self::GracefulStop(members) => json!({
+                "step": format!("stop {members}"),
+                "graceful": true,
+                "accept_warnings": ["fault-not-observed"],
+            }),
+            Self::StopAndMove(members) => {
+                json!({"step": format!("stop {members}"), "new_address": true})
+            }
+            Self::Kill(members) => json!(format!("kill {members}")),
+            Self::SilentKill(members) => json!({"step": format!("kill {members}"), "silent": true}),
+            Self::Start(members) => json!({"step": format!("start {members}"), "wait": false}),
+            Self::StartAndWait(members) => json!(format!("start {members}")),
+            Self::Pause(members) => json!(format!("pause {members}")),
+            Self::Resume(members) => json!({"step": format!("resume {members}"), "wait": false}),
+            Self::Recreate(members) => json!({
+                "step": format!("recreate {members}"),
+                "anonymous_volumes": dialect.has_services.then_some("drop"),
+            }),
+            Self::Isolate(members) => json!(format!("partition {members} | rest")),
+            Self::Cut(first, second) => json!(format!("partition {first} | {second}")),
+            Self::Delay { from, to, by } => {
+                json!({"step": format!("delay {from} > {to}"), "by": seconds(*by)})
+            }
+            Self::Heal => json!("heal"),
+            Self::Sleep(length) => json!(format!("sleep {}", seconds(*length))),
+            Self::Traffic(length) => traffic(*length, None, dialect)?,
+            Self::UnderTraffic(steps) => under_traffic(steps, dialect)?,
+            Self::Probe(probe) => probe.to_value(dialect)?,
+            Self::WaitUntilReady(timeout) => json!({
+                "step": format!("wait {}", dialect.members_with_ready.as_ref()?),
+                "timeout": seconds(*timeout),
+            }),
+            Self::WaitForPorts { members, timeout } => json!({
+                "step": format!("wait {members}"),
+                "ports": true,
+                "timeout": seconds(*timeout),
+            }),
+            Self::Prepare { command, from } => json!({
+                "step": from.as_ref().map_or("run".into(), |member| format!("exec {member}")),
+                "command": command,
+                "timeout": "10m",
+            }),
+            Self::Verify(suite) => json!(format!("verify {suite}")),
+        })
+    }
+}
+
+impl Probe {
+    fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
+        let mut keys = dialect.check?.clone();
+        keys["within"] = json!(self.within.map(seconds));
+        keys["count"] = json!(self.count);
+        keys["for"] = json!(self.length.map(seconds));
+        keys["interval"] = json!(seconds(self.interval.unwrap_or(USUAL_INTERVAL)));
+        keys["limit"] = json!(self.limit.map(seconds));
+        keys["allow_errors"] = json!(self.allows_errors.then_some(true));
+        keys["allow_hangs"] = json!(self.allows_hangs.then_some(true));
+        Some(json!({"probe": keys, "allow_failure": self.may_fail.then_some(true)}))
+    }
+}
+
+fn traffic(length: Duration, interval: Option<Duration>, dialect: &Dialect<'_>) -> Option<Value> {
+    let limit = dialect.usual_check + length.min(TRAFFIC_PATIENCE);
+    let probe = Probe {
+        interval,
+        ..Probe::lenient(length, limit)
+    };
+    probe
+        .to_value(dialect)
+        .or_else(|| Step::Sleep(length).to_value(dialect))
+}
+
+fn under_traffic(steps: &[Step], dialect: &Dialect<'_>) -> Option<Value> {
+    // A slow check needs this time to reach its last service.
+    let lead = dialect.usual_check;
+    let sleep = Step::Sleep(lead);
+    let delayed: Vec<Value> = std::iter::once(&sleep)
+        .chain(steps)
+        .filter_map(|step| step.to_value(dialect))
+        .collect();
+    let requests = traffic(lead + TRAFFIC_TAIL, Some(Duration::from_millis(1)), dialect)?;
+    Some(json!({"concurrent": [requests, {"steps": delayed}]}))
+}
+
+fn seconds(length: Duration) -> String {
+    format!("{}s", length.as_millis() as f64 / 1000.0)
+}

@@ -1,0 +1,167 @@
+//! The possible targets in a map. Each scenario takes its own from these lists.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::target::{Cast, Extent, Target};
+use crate::explore::results::{Service, ServiceMap};
+
+pub(in crate::explore) struct Survey {
+    /// Those that use no other service come first, because a restart of a store shows the most bugs.
+    services: Vec<Target>,
+    /// By service. The busiest one comes first.
+    replicas: BTreeMap<String, Vec<Target>>,
+    /// The services whose replicas talk to each other.
+    clustered: BTreeSet<String>,
+    /// The services that may be part of a group.
+    groupable: Vec<Target>,
+}
+
+impl Survey {
+    pub fn new(map: &ServiceMap, may_join_group: impl Fn(&Target) -> bool) -> Self {
+        let requested = map.list_requested();
+        let describe = |service: &Service| Target {
+            name: service.name.clone(),
+            service: service.name.clone(),
+            members: service.members.clone(),
+            servers: map.servers_of(&service.name).cloned().collect(),
+            has_clients: map.has_clients(&service.name),
+            is_entrance: !service.entrances.is_empty(),
+            is_requested: requested.contains(&service.name),
+            has_roles: service.busiest.is_some(),
+            ..Target::default()
+        };
+        let mut services: Vec<Target> = map.services.iter().map(describe).collect();
+        let replicas = map.services.iter().zip(&services);
+        let replicas = replicas
+            .map(|(service, whole)| (service.name.clone(), list_replicas(service, whole)))
+            .collect();
+        services.sort_by_key(|service| (!service.has_clients, !service.servers.is_empty()));
+        let loops = map.edges.iter().filter(|edge| edge.from == edge.to);
+        let mut groupable = services.clone();
+        groupable.retain(may_join_group);
+        Self {
+            services,
+            replicas,
+            clustered: loops.map(|edge| edge.to.clone()).collect(),
+            groupable,
+        }
+    }
+
+    pub fn service(&self, name: &str) -> Option<&Target> {
+        self.services.iter().find(|service| service.name == name)
+    }
+
+    pub fn service_of(&self, member: &str) -> Option<&Target> {
+        let mut services = self.services.iter();
+        services.find(|service| service.members.iter().any(|own| own == member))
+    }
+
+    /// The replicas of `service` that have a fixed name.
+    pub fn named_replicas(&self, service: &str) -> impl Iterator<Item = &Target> {
+        let replicas = self.replicas.get(service).into_iter().flatten();
+        replicas.filter(|replica| replica.extent == Extent::Replica)
+    }
+
+    /// Each service as a whole, and each of its replicas. The one that does the work comes first.
+    pub fn members(&self) -> Vec<Cast> {
+        let mut casts = Vec::new();
+        for service in &self.services {
+            let mut targets: Vec<&Target> = self.replicas[&service.name].iter().collect();
+            let has_busiest = targets.iter().any(|one| one.extent == Extent::Busiest);
+            targets.insert(usize::from(has_busiest), service);
+            casts.extend(targets.into_iter().map(Cast::one));
+        }
+        casts
+    }
+
+    /// As [`Self::members`], without a target that is the whole cluster.
+    pub fn members_with_peers(&self) -> Vec<Cast> {
+        let mut casts = self.members();
+        casts.retain(|cast| self.services.len() > 1 || cast.target.extent != Extent::Service);
+        casts
+    }
+
+    /// Clients with their servers. Two replicas stand for the links inside of a service.
+    pub fn links(&self) -> Vec<Cast> {
+        let mut casts = Vec::new();
+        for client in &self.services {
+            let servers = client.servers.iter().filter_map(|name| self.service(name));
+            casts.extend(servers.map(|server| Cast::two(client, server)));
+        }
+        let inner = self.replica_pairs().into_iter();
+        casts.extend(inner.filter(|cast| self.clustered.contains(&cast.target.service)));
+        casts
+    }
+
+    /// The second and the first replica of each service.
+    pub fn replica_pairs(&self) -> Vec<Cast> {
+        let pair = |service: &Target| {
+            let mut replicas = self.named_replicas(&service.name);
+            let first = replicas.next()?;
+            Some(Cast::two(replicas.next()?, first))
+        };
+        self.services.iter().filter_map(pair).collect()
+    }
+
+    /// Each server with its client, and with the next server of that client.
+    pub fn related_pairs(&self) -> Vec<Cast> {
+        let mut casts = Vec::new();
+        for client in &self.services {
+            let servers = client.servers.iter().filter_map(|name| self.service(name));
+            let servers: Vec<&Target> = servers.collect();
+            casts.extend(servers.iter().map(|server| Cast::two(server, client)));
+            casts.extend(servers.windows(2).map(|pair| Cast::two(pair[0], pair[1])));
+        }
+        casts
+    }
+
+    /// [`Self::related_pairs`] in both orders.
+    pub fn ordered_pairs(&self) -> Vec<Cast> {
+        let pairs = self.related_pairs().into_iter();
+        pairs
+            .flat_map(|cast| [Cast::two(&cast.other, &cast.target), cast])
+            .collect()
+    }
+
+    /// The services that have clients and use no other service.
+    pub fn all_backends(&self) -> Option<Cast> {
+        let mut backends = self.groupable.clone();
+        backends.retain(|service| service.has_clients && service.servers.is_empty());
+        Some(Cast::one(&Target::group("all backends", backends)?))
+    }
+
+    pub fn all_links_to_backends(&self) -> Option<Cast> {
+        Cast::of_clients(&self.groupable, &self.all_backends()?.target)
+    }
+
+    /// The clients behind the entrance.
+    pub fn all_inner_clients(&self) -> Option<Cast> {
+        let mut clients = self.groupable.clone();
+        clients.retain(|service| !service.servers.is_empty() && !service.is_entrance);
+        Some(Cast::one(&Target::group("all clients", clients)?))
+    }
+}
+
+/// Empty for a service with one member.
+fn list_replicas(service: &Service, whole: &Target) -> Vec<Target> {
+    if service.members.len() < 2 {
+        return Vec::new();
+    }
+    // If the check asks a member directly, it is the check that would have to fail over.
+    let is_hidden = service.entrances.is_empty() || whole.has_clients;
+    let busiest = service.busiest.iter().map(|name| Target {
+        name: name.clone(),
+        extent: Extent::Busiest,
+        is_redundant: service.entrances.is_empty(),
+        ..whole.clone()
+    });
+    let named = service.members.iter().map(|member| Target {
+        name: member.clone(),
+        extent: Extent::Replica,
+        members: vec![member.clone()],
+        is_entrance: service.entrances.contains(member),
+        is_redundant: is_hidden && !service.entrances.contains(member),
+        ..whole.clone()
+    });
+    busiest.chain(named).collect()
+}

@@ -1,0 +1,187 @@
+//! Decides whether two findings have one cause. docs/explore-design.md has the reasons.
+
+use std::collections::BTreeSet;
+
+use crate::explore::experiments::experiment::{Effect, Experiment};
+use crate::explore::results::{Exploration, Finding, Severity};
+use crate::explore::rules::rule::Rule;
+use crate::explore::rules::{self, are_related};
+
+/// The kinds of `experiment` and of all its milder forms.
+pub(in crate::explore) fn list_included(experiment: &Experiment) -> BTreeSet<String> {
+    let mut kinds = BTreeSet::from([experiment.kind()]);
+    let mut pending = if experiment.cast.has_group() {
+        experiment.list_parts()
+    } else {
+        experiment.list_milder()
+    };
+    while let Some(milder) = pending.pop() {
+        if kinds.insert(milder.kind()) {
+            pending.extend(milder.list_milder());
+        }
+    }
+    kinds
+}
+
+/// The services whose loss can have broken `rule`.
+pub(super) fn list_lost(experiment: &Experiment, rule: &Rule) -> BTreeSet<String> {
+    let mut lost = experiment.lost_services();
+    // It also loses its own servers, or their connections time out.
+    if experiment.scenario.effect == Effect::Silences && !rule.is_about_service {
+        let targets = experiment.cast.target.singles().iter();
+        lost.extend(targets.flat_map(|target| target.servers.clone()));
+    }
+    lost
+}
+
+/// Whether `experiment` would probably only show known damage again.
+pub(in crate::explore) fn is_predicted(results: &Exploration, experiment: &Experiment) -> bool {
+    let all = results
+        .findings
+        .iter()
+        .chain(&results.accepted)
+        .chain(&results.unconfirmed);
+    let mut known =
+        all.filter(|finding| finding.severity() == Severity::Damage && !finding.is_about_service());
+    known.any(|finding| {
+        let evidence = &finding.evidence;
+        let has_own_cause =
+            experiment.scenario.is_distinct && !evidence.is_distinct && evidence.broken.is_empty();
+        !has_own_cause && list_included(experiment).contains(&evidence.kind)
+    })
+}
+
+impl Exploration {
+    /// Whether the experiment `name` has run without breaking `rule` or a related one.
+    pub(in crate::explore) fn has_passed(&self, name: &str, rule: &str) -> bool {
+        self.experiments.iter().any(|trial| {
+            let mut broken = trial.broken.iter();
+            trial.name == name
+                && trial.undecided.is_none()
+                && !broken.any(|other| are_related(other, rule))
+        })
+    }
+}
+
+impl Finding {
+    /// A finding of release d0ead41d counts as the worst that its rule can be.
+    pub fn severity(&self) -> Severity {
+        let worst = rules::find(&self.rule).map(|rule| rule.worst);
+        self.severity.or(worst).unwrap_or(Severity::Damage)
+    }
+
+    fn is_about_service(&self) -> bool {
+        rules::find(&self.rule).is_some_and(|rule| rule.is_about_service)
+    }
+
+    /// Whether both may have one cause, so that their confirmations should not run at the same time.
+    pub(in crate::explore) fn is_near(&self, other: &Self) -> bool {
+        are_related(&self.rule, &other.rule)
+            && (!self.causes.is_disjoint(&other.causes)
+                || self.includes(other)
+                || other.includes(self))
+    }
+
+    /// Whether its experiment has the fault of `other`, or a harsher form of it.
+    pub(in crate::explore) fn includes(&self, other: &Self) -> bool {
+        self.evidence.includes.contains(&other.evidence.kind)
+            && (self.cumulative || !other.cumulative)
+    }
+
+    /// Whether the evidence shows that `new` is another symptom of this bug.
+    pub(in crate::explore) fn explains(&self, new: &Self) -> bool {
+        if !self.is_near(new) || self.severity() < new.severity() {
+            return false;
+        }
+        let own = &self.evidence;
+        let other = &new.evidence;
+        // Release d0ead41d stored no evidence.
+        if own.kind.is_empty() || other.kind.is_empty() {
+            return self.fault == new.fault;
+        }
+        // A milder fault makes the better reproducer.
+        if own.kind != other.kind && self.includes(new) && !new.includes(self) {
+            return self.severity() > new.severity();
+        }
+        if self.is_about_service() || self.severity() == Severity::Delay {
+            return true;
+        }
+        if own.broken != other.broken {
+            return false;
+        }
+        let has_crash = !own.broken.is_empty();
+        if own.is_distinct != other.is_distinct && !has_crash {
+            return false;
+        }
+        let has_same_error = has_crash || !own.errors.is_disjoint(&other.errors);
+        if new.includes(self) {
+            // A check that hangs says nothing against it.
+            return has_same_error || own.errors.is_empty() || other.errors.is_empty();
+        }
+        let both_hang = own.errors.is_empty() && other.errors.is_empty();
+        let shared_lines = own.lines.intersection(&other.lines).count();
+        let has_same_lines = 2 * shared_lines > own.lines.union(&other.lines).count();
+        (has_same_error || both_hang)
+            && (has_same_lines || !own.hazards.is_disjoint(&other.hazards))
+    }
+
+    /// Takes the experiments and the symptoms of a finding that it explains.
+    pub(in crate::explore) fn absorb(&mut self, other: &Self) {
+        self.shown_by.extend(other.shown_by.clone());
+        self.evidence.errors.extend(&other.evidence.errors);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    /// Damage by `fault` of db, whose check fails with `error`.
+    fn finding(fault: &str, milder: &[&str], error: u32, lines: &[u32]) -> Finding {
+        from_value(json!({
+            "rule": "recovers", "severity": "damage", "members": ["db"], "fault": fault, "reproducer": "",
+            "confirmed": true, "message": "", "hint": "", "logs": [], "accept": "", "shown_by": {}, "causes": ["db"],
+            "evidence": {
+                "kind": fault, "includes": ([&[fault], milder].concat()), "hazards": [fault],
+                "is_distinct": fault == "silent-kill", "errors": [error], "lines": lines,
+            },
+        }))
+        .unwrap()
+    }
+
+    #[test]
+    fn restart_explains_a_harsher_fault_only_with_the_same_error() {
+        let restart = finding("stop", &[], 1, &[]);
+        let recreate = finding("recreate", &["stop"], 1, &[]);
+        assert!(restart.explains(&recreate));
+        assert!(!recreate.explains(&restart));
+        assert!(!restart.explains(&finding("recreate", &["stop"], 2, &[])));
+    }
+
+    #[test]
+    fn silent_loss_keeps_its_own_reproducer() {
+        let restart = finding("stop", &[], 1, &[7]);
+        assert!(!restart.explains(&finding("silent-kill", &["stop"], 1, &[7])));
+    }
+
+    #[test]
+    fn unrelated_faults_need_the_same_new_lines() {
+        let moved = finding("new-address", &["stop"], 1, &[7, 8]);
+        assert!(!moved.explains(&finding("recreate", &["stop"], 1, &[])));
+        assert!(!moved.explains(&finding("recreate", &["stop"], 1, &[7, 9])));
+        assert!(moved.explains(&finding("recreate", &["stop"], 1, &[7, 8])));
+    }
+
+    #[test]
+    fn delay_explains_no_damage() {
+        let damage = finding("stop", &[], 1, &[]);
+        let delay = Finding {
+            severity: Some(Severity::Delay),
+            ..damage.clone()
+        };
+        assert!(damage.explains(&delay));
+        assert!(!delay.explains(&damage));
+    }
+}

@@ -1,0 +1,12 @@
+//! From a broken rule to a finding.
+//!
+//! `judge` applies the rules to a run, and `describe` makes a suspicion of each breach. The `register` drops
+//! those that `merge` explains by a known finding, and keeps the others until a copy is free. The
+//! `confirmation` then tries their `variants` on new machines.
+
+pub(super) mod confirmation;
+pub(super) mod describe;
+pub(super) mod judge;
+pub(super) mod merge;
+pub(super) mod register;
+mod variants;

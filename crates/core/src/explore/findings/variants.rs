@@ -1,0 +1,134 @@
+//! The tests that a confirmation tries: milder ones first, then the experiment itself, and harsher ones if
+//! that does not repeat.
+
+use std::time::Duration;
+
+use super::judge::Symptom;
+use crate::explore::experiments::experiment::{Effect, Experiment, Form};
+use crate::explore::experiments::script::Phase;
+use crate::explore::experiments::target::{Cast, Extent, Target};
+use crate::explore::experiments::writer::Rounds;
+
+/// The rounds of a repeated fault.
+const ROUNDS: usize = 4;
+/// A replay of more experiments would take too long.
+const MAX_REPLAYED: usize = 12;
+const MAX_ALTERNATIVES: usize = 7;
+/// A replay is split into so many parts, to find the fault that matters.
+const PARTS: usize = 3;
+
+/// The mildest comes first. For a group, they are only one step milder.
+pub(super) fn list_milder(experiment: &Experiment, symptom: &Symptom) -> Vec<Experiment> {
+    let mut list = experiment.list_milder();
+    if experiment.cast.has_group() {
+        return list;
+    }
+    let mut index = 0;
+    while index < list.len() {
+        for milder in list[index].list_milder() {
+            if list.iter().all(|known| known.name() != milder.name()) {
+                list.push(milder);
+            }
+        }
+        index += 1;
+    }
+    list.reverse();
+    if experiment.scenario.is_distinct
+        && symptom.breach.members.is_empty()
+        && !symptom.rule.is_about_service
+    {
+        list.retain(|milder| milder.scenario.is_distinct);
+    }
+    list
+}
+
+/// Forms of `experiment` with the same name, the simplest first. In the search, its fault lasted for `held`.
+pub(super) fn list_direct(
+    experiment: &Experiment,
+    symptom: &Symptom,
+    held: Duration,
+) -> Vec<Experiment> {
+    let mut list = Vec::new();
+    if symptom.rule.phase < Phase::Recovery {
+        return vec![experiment.clone()];
+    }
+    if experiment.form == Form::Plain && experiment.scenario.effect == Effect::SwitchesOff {
+        list.push(Experiment {
+            has_requests: false,
+            ..experiment.clone()
+        });
+    }
+    list.push(experiment.clone());
+    // A request that hung, or a slow failover, has made the fault longer.
+    let held = Duration::from_secs(held.as_secs());
+    if held > experiment.length() + experiment.scenario.length {
+        list.push(Experiment {
+            least_length: held,
+            ..experiment.clone()
+        });
+    }
+    list
+}
+
+/// A reproducer must fail every time. So it repeats a fault that needs luck, and tries each of the `replicas`,
+/// because another one may have the role of its target on new machines.
+pub(super) fn to_rounds<'a>(
+    experiment: &'a Experiment,
+    replicas: impl Iterator<Item = &'a Target>,
+) -> Rounds {
+    let Cast { target, other } = &experiment.cast;
+    if experiment.needs_luck() {
+        return repeat(experiment);
+    }
+    if target.extent != Extent::Replica || !other.members.is_empty() {
+        return Rounds::once(experiment);
+    }
+    let others = replicas.filter(|replica| {
+        replica.name != target.name && replica.is_redundant == target.is_redundant
+    });
+    let all = [target].into_iter().chain(others).take(MAX_ALTERNATIVES);
+    Rounds {
+        experiments: all
+            .map(|replica| experiment.with_cast(Cast::one(replica)))
+            .collect(),
+        are_alternatives: true,
+    }
+}
+
+/// The cheapest first. `history` has the experiments that the machines had been through.
+pub(super) fn list_harsher(experiment: &Experiment, history: &[Experiment]) -> Vec<Rounds> {
+    let mut list = Vec::new();
+    if !experiment.is_long() && !experiment.needs_luck() {
+        list.push(repeat(experiment));
+    }
+    // Damage such as a leak adds up over brief experiments, and a long one does as much.
+    if experiment.form == Form::Plain && experiment.scenario.effect != Effect::Replaces {
+        list.push(Rounds::once(&experiment.with_form(Form::Long)));
+    }
+    if !history.is_empty() {
+        let earlier = &history[history.len().saturating_sub(MAX_REPLAYED)..];
+        list.push(replay(earlier, experiment));
+    }
+    list
+}
+
+/// Each has a part of the earlier faults of `rounds`, the latest first.
+pub(super) fn list_shorter(rounds: &Rounds) -> Vec<Rounds> {
+    let Some((last, earlier)) = rounds.experiments.split_last() else {
+        return Vec::new();
+    };
+    if earlier.len() < 2 || earlier.iter().all(|round| round.name() == last.name()) {
+        return Vec::new();
+    }
+    let parts = earlier.chunks(earlier.len().div_ceil(PARTS)).rev();
+    parts.map(|part| replay(part, last)).collect()
+}
+
+/// Shows bugs that need a second restart, or a fault at the right moment.
+fn repeat(experiment: &Experiment) -> Rounds {
+    Rounds::series(vec![experiment.clone(); ROUNDS])
+}
+
+fn replay(earlier: &[Experiment], last: &Experiment) -> Rounds {
+    Rounds::series([earlier, std::slice::from_ref(last)].concat())
+}

@@ -1,0 +1,332 @@
+//! One copy of the cluster, on which scripts run as ordinary tests.
+
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::Stream;
+use tokio::time::{Instant, interval_at};
+use tokio_util::sync::CancellationToken;
+
+use super::output::{Output, WORKSTATION};
+use super::trace::{StepTrace, Trace};
+use crate::Session;
+use crate::event::{Cause, EventKind, Failure};
+use crate::explore::experiments::experiment::Experiment;
+use crate::explore::experiments::script::{Line, Phase};
+use crate::explore::experiments::writer::Writer;
+use crate::explore::shared::Shared;
+use crate::explore::stack::plan_only_cluster;
+use crate::plan::{Command, Item, Plan};
+use crate::run::{self, RunHandle};
+
+/// The name of the first run.
+pub(in crate::explore) const FIRST_SETUP: &str = "setup";
+/// The names of further copies end with this and their number.
+pub(in crate::explore) const COPY_SUFFIX: &str = "-x";
+/// A long run says this often what it is doing.
+const REMINDER: Duration = Duration::from_secs(20);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::explore) enum Condition {
+    Absent,
+    /// Its last run has failed, or has left a fault in force.
+    Broken,
+    /// It works, and has had faults.
+    Used,
+    /// It works, and has only been set up.
+    New,
+}
+
+pub(in crate::explore) struct Lab<'a> {
+    shared: &'a Shared<'a>,
+    /// Counts from 0.
+    pub number: usize,
+    pub condition: Cell<Condition>,
+    /// The experiments that its machines have been through.
+    pub history: RefCell<Vec<Experiment>>,
+}
+
+/// One run.
+#[derive(Default)]
+pub(in crate::explore) struct Observation {
+    /// Its name in the record.
+    pub subject: String,
+    pub trace: Trace,
+    pub output: Output,
+}
+
+/// A test that nothing keeps from running.
+pub(in crate::explore) struct Prepared {
+    session: Session,
+    plan: Plan,
+    trace: Trace,
+}
+
+/// What the reminders of a long run say.
+#[derive(Default)]
+struct Activity {
+    step: String,
+    check_error: Option<String>,
+}
+
+impl<'a> Lab<'a> {
+    pub fn new(shared: &'a Shared<'a>, number: usize) -> Self {
+        Self {
+            shared,
+            number,
+            condition: Condition::Absent.into(),
+            history: RefCell::default(),
+        }
+    }
+
+    pub fn works(&self) -> bool {
+        matches!(self.condition.get(), Condition::New | Condition::Used)
+    }
+
+    /// Plans `lines` on machines that have run the steps `done`, or else on new machines.
+    pub fn prepare(
+        &self,
+        writer: &Writer<'_>,
+        done: Option<&[Line]>,
+        lines: &[Line],
+    ) -> Result<Prepared, Failure> {
+        let stack = self.shared.stack;
+        let mut steps = writer.to_values(done.unwrap_or_default());
+        let first_step = stack.template.inherited + steps.len() + 1;
+        steps.extend(writer.to_values(lines));
+        // The engine could publish its ports for only one copy.
+        let publishes = !(self.shared.has_private_ports.get() && stack.has_engine_ports());
+        let session = stack.template.open(&steps, publishes).map_err(|error| {
+            let first = error.problems.first();
+            Failure {
+                hints: first
+                    .and_then(|problem| problem.help.clone())
+                    .into_iter()
+                    .collect(),
+                ..Failure::new(Cause::Config, first.map_or("", |problem| &problem.message))
+            }
+        })?;
+        let mut plan = plan_only_cluster(&session, Command::Test)
+            .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;
+        for task in &mut plan.tasks {
+            if let Some(obstacle) = task.obstacles.first() {
+                return Err(Failure {
+                    hints: obstacle.hints.clone(),
+                    ..Failure::new(Cause::Config, &obstacle.message)
+                });
+            }
+            if done.is_some() {
+                task.items.retain(
+                    |item| matches!(item, Item::Step { number, .. } if *number >= first_step),
+                );
+            }
+        }
+        let mut trace = Trace::default();
+        for (number, (line, _)) in (stack.template.inherited + 1..).zip(&steps) {
+            let step = StepTrace {
+                phase: line.phase,
+                round: line.round,
+                took: Duration::ZERO,
+            };
+            trace.steps.insert(number, step);
+        }
+        Ok(Prepared {
+            session,
+            plan,
+            trace,
+        })
+    }
+
+    /// Runs `lines` on machines that are set up. Fails if they cannot be planned, or the exploration ends meanwhile.
+    pub async fn run_lines(
+        &self,
+        writer: &Writer<'_>,
+        name: &str,
+        lines: &[Line],
+    ) -> Result<Observation, Failure> {
+        self.run(name, self.prepare(writer, Some(&writer.setup()), lines)?)
+            .await
+    }
+
+    /// Replaces the machines, unless they have only been set up. Fails if the new ones do not work.
+    pub async fn renew(&self, writer: &Writer<'_>) -> Result<(), Failure> {
+        if self.condition.get() == Condition::New {
+            return Ok(());
+        }
+        self.history.take();
+        let test = self.prepare(writer, None, &writer.setup())?;
+        let seen = self.run("new machines", test).await?;
+        if let Some(failure) = seen.trace.failure() {
+            let mut failure = failure.clone().prefixed("new machines do not work");
+            // Exit code 10 is for findings.
+            failure.cause = failure.cause.max(Cause::Converge);
+            return Err(failure);
+        }
+        self.condition.set(Condition::New);
+        Ok(())
+    }
+
+    /// Runs the steps of a reproducer. They may end with a fault in force.
+    pub async fn run_on_new_machines(
+        &self,
+        writer: &Writer<'_>,
+        name: &str,
+        lines: &[Line],
+    ) -> Result<Observation, Failure> {
+        self.renew(writer).await?;
+        let seen = self.run_lines(writer, name, lines).await;
+        self.condition.set(Condition::Broken);
+        seen
+    }
+
+    /// Fails only if the exploration ends meanwhile.
+    pub async fn run(&self, name: &str, test: Prepared) -> Result<Observation, Failure> {
+        let ending = &self.shared.ending;
+        if !ending.is_cancelled() {
+            self.condition.set(Condition::Broken);
+            let seen = self.execute(name, test, ending).await;
+            if !ending.is_cancelled() {
+                if seen.trace.failure().is_none() {
+                    self.condition.set(Condition::Used);
+                }
+                return Ok(seen);
+            }
+        }
+        Err(Failure::interrupted())
+    }
+
+    pub async fn destroy(&self) -> Result<(), Failure> {
+        if self.condition.get() == Condition::Absent {
+            return Ok(());
+        }
+        let Shared { stack, options, .. } = self.shared;
+        let plan = stack
+            .plan(Command::Destroy)
+            .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;
+        let test = Prepared {
+            session: stack.session.clone(),
+            plan,
+            trace: Trace::default(),
+        };
+        let seen = self.execute("cleanup", test, &options.stop.now).await;
+        let interruption = options.stop.now.is_cancelled().then(Failure::interrupted);
+        if let Some(failure) = seen.trace.failure().cloned().or(interruption) {
+            return Err(failure.hint("Machines may remain. `kitchen destroy` removes them."));
+        }
+        self.condition.set(Condition::Absent);
+        Ok(())
+    }
+
+    async fn execute(&self, name: &str, test: Prepared, cancel: &CancellationToken) -> Observation {
+        let shared = self.shared;
+        let Prepared {
+            session,
+            mut plan,
+            trace,
+        } = test;
+        if self.number > 0 {
+            for task in &mut plan.tasks {
+                *task = task.with_name_suffix(&format!("{COPY_SUFFIX}{}", self.number));
+            }
+        }
+        let subject = shared.record.borrow_mut().new_subject(name, &plan);
+        let mut seen = Observation {
+            subject,
+            trace,
+            output: Output::default(),
+        };
+        let (sender, entries) = std::sync::mpsc::channel();
+        let mut control = shared.options.control.clone();
+        control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
+        control.has_private_ports = shared.has_private_ports.get();
+        let options = run::Options {
+            seed: shared.stack.settings.seed(),
+            ..run::Options::default()
+        };
+        let RunHandle {
+            mut events,
+            stop,
+            mut run,
+        } = session.start_controlled(plan, options, control);
+        let started = Instant::now();
+        let mut activity = Activity::default();
+        let mut has_ended = false;
+        let mut reminders = interval_at(started + REMINDER, REMINDER);
+        while !has_ended || !events.is_empty() {
+            tokio::select! {
+                biased;
+                () = cancel.cancelled(), if !stop.soon.is_cancelled() => stop.soon.cancel(),
+                () = shared.options.stop.now.cancelled(), if !stop.now.is_cancelled() => stop.now.cancel(),
+                Some(event) = events.recv() => {
+                    seen.add_event(&event.kind);
+                    self.follow(&event.kind, &seen.trace, &mut activity, name);
+                    shared.record.borrow_mut().add_event(&seen.subject, event);
+                }
+                _ = &mut run, if !has_ended => has_ended = true,
+                _ = reminders.tick() => shared.remind(name, started.elapsed(), &activity.describe()),
+            }
+        }
+        seen.trace.entries = entries.try_iter().collect();
+        shared
+            .record
+            .borrow()
+            .add_entries(&seen.subject, &seen.trace.entries);
+        seen
+    }
+
+    fn follow(&self, event: &EventKind, trace: &Trace, activity: &mut Activity, name: &str) {
+        match event {
+            EventKind::StepStarted { title, place, .. } if place.step.len() == 1 => {
+                *activity = Activity {
+                    step: title.clone(),
+                    check_error: None,
+                };
+            }
+            EventKind::ActionStarted { action, place }
+                if place.step.is_empty() && trace.last_step == 0 =>
+            {
+                activity.step = action.word().into();
+            }
+            EventKind::HeartbeatSampled { samples, .. } => {
+                activity.check_error = samples.last().and_then(|sample| sample.error.clone());
+            }
+            // Its advice is for a step that the user has written.
+            EventKind::Warned { .. } if trace.last_phase() == Phase::Ports => {}
+            // Later runs would repeat them.
+            EventKind::Warned { message, .. } if name == FIRST_SETUP => self.shared.note(message),
+            EventKind::Warned { message, .. } if activity.step.is_empty() => {
+                activity.step.clone_from(message);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Observation {
+    fn add_event(&mut self, event: &EventKind) {
+        self.trace.add_event(event);
+        if let EventKind::Printed {
+            place,
+            stream: Stream::Out | Stream::Err,
+            text,
+        } = event
+        {
+            let suite = place
+                .instance
+                .as_ref()
+                .and_then(|name| self.trace.suite(name));
+            self.output
+                .add_line(suite.unwrap_or(WORKSTATION), self.trace.last_phase(), text);
+        }
+    }
+}
+
+impl Activity {
+    fn describe(&self) -> String {
+        match &self.check_error {
+            Some(error) => format!("the check fails with: {error}"),
+            None => self.step.clone(),
+        }
+    }
+}

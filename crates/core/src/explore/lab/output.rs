@@ -1,0 +1,130 @@
+//! The lines that members print, apart by the time before and since the fault.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use banquet_sdk_tools::escapes;
+use banquet_sdk_tools::tool::shorten_line;
+use indexmap::IndexMap;
+
+use crate::explore::experiments::script::Phase;
+use crate::run::mask_apparent_secrets;
+
+/// The source of the lines of local commands.
+pub(in crate::explore) const WORKSTATION: &str = "workstation";
+/// Kinds of lines that are kept, and shown, for each member.
+const KEPT_LINES: usize = 200;
+const SHOWN_LINES: usize = 4;
+const SHOWN_MEMBERS: usize = 4;
+
+/// Lines without the parts that differ between repetitions.
+pub(in crate::explore) type Shapes = HashSet<String>;
+
+/// The last lines of each suite, one of each shape.
+#[derive(Default)]
+pub(in crate::explore) struct Lines(BTreeMap<String, IndexMap<String, String>>);
+
+#[derive(Default)]
+pub(in crate::explore) struct Output {
+    pub before_fault: Lines,
+    pub since_fault: Lines,
+}
+
+impl Output {
+    pub fn add_line(&mut self, suite: &str, phase: Phase, text: &str) {
+        if text.trim().is_empty() {
+            return;
+        }
+        let has_fault_begun = phase >= Phase::Fault || !self.since_fault.0.is_empty();
+        let part = if has_fault_begun {
+            &mut self.since_fault
+        } else {
+            &mut self.before_fault
+        };
+        let lines = part.0.entry(suite.into()).or_default();
+        let text = escapes::shown(text);
+        let shape = shape(&text);
+        if lines.shift_remove(&shape).is_none() && lines.len() == KEPT_LINES {
+            lines.shift_remove_index(0);
+        }
+        lines.insert(shape, text);
+    }
+
+    /// The lines since the fault that were printed neither before it nor in the `usual` runs.
+    pub fn list_new(&self, usual: &Shapes) -> Lines {
+        let earlier: Shapes = self.before_fault.shapes().cloned().collect();
+        let mut new = Lines(self.since_fault.0.clone());
+        for lines in new.0.values_mut() {
+            lines.retain(|shape, _| !usual.contains(shape) && !earlier.contains(shape));
+        }
+        new
+    }
+}
+
+impl Lines {
+    pub fn shapes(&self) -> impl Iterator<Item = &String> {
+        self.0.values().flat_map(IndexMap::keys)
+    }
+
+    /// The shapes of the last lines of each member, which tell of the state in which it stays.
+    pub fn last_shapes(&self) -> BTreeSet<&String> {
+        let members = self.0.values();
+        members
+            .flat_map(|lines| lines.keys().rev().take(SHOWN_LINES))
+            .collect()
+    }
+
+    /// The last lines of some members, beginning with those of `first`.
+    pub fn quote(&self, first: &[String]) -> Vec<String> {
+        let mut members: Vec<_> = self.0.iter().collect();
+        members.sort_by_key(|(suite, _)| !first.contains(suite));
+        // Replicas print the same.
+        let mut shown = HashSet::new();
+        let mut blocks = Vec::new();
+        for (suite, lines) in members {
+            let last = lines.iter().skip(lines.len().saturating_sub(SHOWN_LINES));
+            let block: Vec<String> = last
+                .filter(|(shape, _)| shown.insert(*shape))
+                .map(|(_, text)| {
+                    format!("{suite} | {}", shorten_line(&mask_apparent_secrets(text)))
+                })
+                .collect();
+            if !block.is_empty() && blocks.len() < SHOWN_MEMBERS {
+                blocks.push(block);
+            }
+        }
+        blocks.concat()
+    }
+}
+
+/// Leaves out times, ids and addresses. Three digits may be the status of a request.
+pub(in crate::explore) fn shape(line: &str) -> String {
+    let is_stable = |word: &&str| {
+        !word.contains(|letter: char| letter.is_ascii_digit())
+            || (word.len() == 3 && word.starts_with(['4', '5']))
+    };
+    let words: Vec<&str> = line.split_whitespace().filter(is_stable).take(30).collect();
+    if words.is_empty() {
+        let letters = line.chars().filter(|letter| !letter.is_ascii_hexdigit());
+        letters.take(200).collect()
+    } else {
+        words.join(" ")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_lines_that_are_new_since_the_fault_are_quoted() {
+        let mut output = Output::default();
+        output.add_line("db", Phase::Setup, "10:00:01 waiting for the election");
+        output.add_line("db", Phase::Health, "10:00:02 checkpoint complete");
+        output.add_line("db", Phase::Fault, "10:00:03 shutting down");
+        output.add_line("db", Phase::Recovery, "10:00:04 checkpoint complete");
+        output.add_line("web", Phase::Recovery, "GET /health");
+        let usual = Shapes::from([shape("GET /health")]);
+        let quoted = output.list_new(&usual).quote(&[]);
+        assert_eq!(quoted, ["db | 10:00:03 shutting down"]);
+    }
+}

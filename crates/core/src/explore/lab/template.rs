@@ -1,0 +1,320 @@
+//! The kitchen files of experiments and reproducers.
+
+use std::path::PathBuf;
+
+use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::private;
+use serde_json::{Value, json};
+
+use super::secrets::{find_secrets, hide_secrets};
+use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
+use crate::config::{self, Problem};
+use crate::explore::experiments::script::Line;
+use crate::matrix::{Cluster, list_setup};
+use crate::{Session, SessionOptions};
+
+/// The directory of the reproducers, relative to the project.
+pub(in crate::explore) const DIRECTORY: &str = ".kitchen/explore";
+/// The kitchen file of an exploration that may have machines. It is still there after a crash.
+pub const UNFINISHED_FILE: &str = EXPERIMENT_FILE;
+/// The same file without steps, for a Compose project. It stays, so that `gc` finds the images.
+pub const PROJECT_FILE: &str = ".kitchen/explore/project.yml";
+/// The results for `--resume`.
+pub(in crate::explore) const LAST_FILE: &str = ".kitchen/explore/last.json";
+
+/// A kitchen file without its steps.
+pub(in crate::explore) struct Template {
+    /// The keys of `based_on`, if the cluster is one of the user's file.
+    based_on: Option<Vec<(&'static str, Value)>>,
+    /// The key `compose`, if the cluster has services.
+    compose: Option<Value>,
+    /// The key `secrets` of a file that is not based on the user's.
+    declared_secrets: Vec<String>,
+    /// The number of the user's own steps that run first.
+    pub inherited: usize,
+    options: SessionOptions,
+}
+
+impl Template {
+    fn copy_keys() -> Value {
+        json!({"mounts": "private", "ports": "publish", "restart": "keep", "health": "direct"})
+    }
+
+    pub fn based_on(options: SessionOptions, project: &Session, cluster: &Cluster) -> Self {
+        let config = project.configuration();
+        let file = config
+            .files
+            .project
+            .strip_prefix(&config.root)
+            .unwrap_or(&config.files.project);
+        let setup = list_setup(&cluster.steps);
+        let has_services = cluster
+            .members
+            .iter()
+            .any(|member| member.is_compose_service());
+        Self {
+            inherited: setup.len(),
+            based_on: Some(vec![
+                ("file", json!(file.to_string_lossy())),
+                ("multisuite", json!(cluster.multisuite)),
+                ("platform", json!(cluster.platform)),
+                ("setup", json!(setup)),
+            ]),
+            compose: has_services.then(Self::copy_keys),
+            declared_secrets: Vec::new(),
+            options,
+        }
+    }
+
+    pub fn of_compose(options: SessionOptions, project: Option<&Session>) -> Result<Self, Problem> {
+        let (mut keys, files) = (Self::copy_keys(), &options.configuration);
+        let list = |name: &str, separator: char| {
+            let value = files.environment.variable(name).filter(|it| !it.is_empty());
+            json!(value.map(|it| Vec::from_iter(it.split(separator).map(String::from))))
+        };
+        let variables = files.environment.variables.clone();
+        let found = Project {
+            environment: variables.into_iter().collect(),
+            ..Project::default()
+        }
+        .find_files(&files.root);
+        // A reproducer must not depend on a variable of the shell.
+        keys["files"] = json!(files.environment.variable("COMPOSE_FILE").and(Some(&found)));
+        keys["profiles"] = list("COMPOSE_PROFILES", ',');
+        if found.is_empty() {
+            return Err(Problem::error("there is no cluster to explore")
+                .help("Run it beside a compose.yaml, or beside a kitchen.yml that has `multisuites` or `compose`."));
+        }
+        let declared = project.map(|session| session.configuration().declared.clone());
+        Ok(Self {
+            based_on: None,
+            compose: Some(keys),
+            declared_secrets: declared.unwrap_or_default(),
+            inherited: 0,
+            options,
+        })
+    }
+
+    /// All before the steps. Unless it `publishes`, the engine gets no host port.
+    fn render_head(&self, publishes: bool) -> String {
+        let mut compose = self.compose.clone();
+        if let Some(keys) = compose.as_mut().filter(|_| !publishes) {
+            keys["ports"] = json!("none");
+        }
+        let compose = compose.map(|keys| format!("compose: {}\n", to_yaml(&keys)));
+        let mut head = format!("{FORMAT_KEY}: {FORMAT}\n");
+        if let Some(keys) = &self.based_on {
+            head += "based_on:\n";
+            for (key, value) in keys {
+                head += &format!("  {key}: {}\n", to_yaml(value));
+            }
+            head.extend(compose.map(|line| format!("  {line}")));
+        } else {
+            head.extend(compose);
+            if !self.declared_secrets.is_empty() {
+                head += &format!("secrets: {}\n", to_yaml(&json!(self.declared_secrets)));
+            }
+            head += "multisuites:\n- name: exploration\n";
+        }
+        head + "  steps:\n"
+    }
+
+    fn render(&self, steps: &[(&Line, Value)], publishes: bool) -> String {
+        let mut text = self.render_head(publishes);
+        for (_, step) in steps {
+            text += &format!("  - {}\n", step_to_yaml(step, &quote));
+        }
+        if steps.is_empty() {
+            text += "  - sleep 1ms\n";
+        }
+        text
+    }
+
+    /// Opens the project with a kitchen file that has these steps.
+    pub fn open(
+        &self,
+        steps: &[(&Line, Value)],
+        publishes: bool,
+    ) -> Result<Session, config::Error> {
+        self.write(UNFINISHED_FILE, &self.render(steps, publishes))
+            .map_err(|error| Problem::error(format!("write {UNFINISHED_FILE}: {error}")))?;
+        let mut options = self.options.clone();
+        options.configuration.project = Some(PathBuf::from(UNFINISHED_FILE));
+        options.configuration.strict = false;
+        Session::open(options)
+    }
+
+    /// Call it before the first machine is made.
+    pub fn begin(&self) -> std::io::Result<()> {
+        match self.based_on {
+            Some(_) => {
+                remove_if_exists(&self.options.configuration.root.join(PROJECT_FILE)).map(drop)
+            }
+            None => self.write(PROJECT_FILE, &self.render(&[], true)),
+        }
+    }
+
+    /// Call it when the exploration has no machines.
+    pub fn finish(&self) {
+        // If it stays, `destroy` only has more to look at.
+        let _ = std::fs::remove_file(self.options.configuration.root.join(UNFINISHED_FILE));
+    }
+
+    /// Writes a file that has comments, and none of the secrets that `session` knows.
+    pub fn write_reproducer(
+        &self,
+        path: &str,
+        title: &str,
+        steps: &[(&Line, Value)],
+        session: &Session,
+    ) -> std::io::Result<()> {
+        let mut commands = Vec::new();
+        for (_, step) in steps {
+            list_commands(step, &mut commands);
+        }
+        let stem = path.trim_end_matches(".yml");
+        let secrets = find_secrets(session, &commands, stem, escape);
+        let quote_command = |command: &str| {
+            let escaped = escape(command);
+            if secrets.iter().any(|secret| secret.is_in(&escaped)) {
+                format!("\"{}\"", hide_secrets(&escaped, &secrets))
+            } else {
+                quote(command)
+            }
+        };
+        let mut text = comment("", title);
+        for secret in &secrets {
+            text += &comment("", &secret.explain());
+            if let Some((file, value)) = &secret.file {
+                self.write(file, value)?;
+            }
+        }
+        text += &self.render_head(true);
+        for (line, step) in steps {
+            text += &comment("  ", &line.comment);
+            text += &format!("  - {}\n", step_to_yaml(step, &quote_command));
+        }
+        self.write(path, &text)
+    }
+
+    pub fn write(&self, path: &str, text: &str) -> std::io::Result<()> {
+        let root = &self.options.configuration.root;
+        private::directory(&root.join(DIRECTORY))?;
+        private::replace_volatile(&root.join(path), text.as_bytes())
+    }
+}
+
+fn comment(indent: &str, text: &str) -> String {
+    let lines = text.lines().filter(|line| !line.is_empty());
+    let safe = lines.map(|line| line.replace("<%", "< %").replace(char::is_control, " "));
+    safe.map(|line| format!("{indent}# {line}\n")).collect()
+}
+
+/// Adds the user's commands in `value`, each once.
+fn list_commands<'a>(value: &'a Value, commands: &mut Vec<&'a str>) {
+    if let Some(command) = value["command"]
+        .as_str()
+        .filter(|command| !commands.contains(command))
+    {
+        commands.push(command);
+    }
+    let entries = value.as_object().into_iter().flat_map(|map| map.values());
+    for inner in entries.chain(value.as_array().into_iter().flatten()) {
+        list_commands(inner, commands);
+    }
+}
+
+/// Writes the value of a key `command`.
+type QuoteCommand<'a> = &'a dyn Fn(&str) -> String;
+
+/// A step with one key needs no braces.
+fn step_to_yaml(step: &Value, quote_command: QuoteCommand<'_>) -> String {
+    let entries = step.as_object().into_iter().flatten();
+    let entries: Vec<_> = entries.filter(|(_, value)| !value.is_null()).collect();
+    match entries[..] {
+        [(key, line)] if key == "step" => to_yaml(line),
+        [(key, value)] => format!("{key}: {}", to_yaml_with(value, quote_command)),
+        _ => to_yaml_with(step, quote_command),
+    }
+}
+
+fn to_yaml(value: &Value) -> String {
+    to_yaml_with(value, &quote)
+}
+
+/// One line of YAML, without the entries that are null.
+fn to_yaml_with(value: &Value, quote_command: QuoteCommand<'_>) -> String {
+    match value {
+        Value::String(text) => quote(text),
+        Value::Array(items) => {
+            let items: Vec<String> = items
+                .iter()
+                .map(|item| to_yaml_with(item, quote_command))
+                .collect();
+            format!("[{}]", items.join(", "))
+        }
+        Value::Object(entries) => {
+            let entries = entries.iter().filter(|(_, value)| !value.is_null());
+            let entries: Vec<String> = entries
+                .map(|(key, value)| match value.as_str() {
+                    Some(command) if key == "command" => {
+                        format!("{key}: {}", quote_command(command))
+                    }
+                    _ => format!("{key}: {}", to_yaml_with(value, quote_command)),
+                })
+                .collect();
+            format!("{{{}}}", entries.join(", "))
+        }
+        other => other.to_string(),
+    }
+}
+
+/// `text` as it stands between double quotes.
+fn escape(text: &str) -> String {
+    let quoted = json!(text).to_string();
+    quoted[1..quoted.len() - 1]
+        .replace("<%", "\\x3c%")
+        .replace("%>", "%\\x3e")
+}
+
+/// Quotes `text` unless YAML is sure to read it unchanged. It never becomes a template.
+fn quote(text: &str) -> String {
+    let is_plain = text.starts_with(|it: char| it.is_ascii_alphanumeric() || "./".contains(it))
+        && !text.ends_with(' ')
+        && text
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || " ./_-|>".contains(it))
+        && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == text);
+    if is_plain {
+        text.into()
+    } else {
+        format!("\"{}\"", escape(text))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_text_survives_a_kitchen_file() {
+        for text in [
+            "./a b",
+            "no",
+            "1.10",
+            "a, b}",
+            "<%= 1 %> %%>",
+            "a # b\n\"c\": '\\",
+            " é ",
+            "2026-01-01",
+        ] {
+            let config = crate::matrix::tests::load(&format!(
+                "explore: {}",
+                to_yaml(&json!({"check": text}))
+            ))
+            .unwrap();
+            assert_eq!(config.tree["explore"].node.to_json()["check"], text);
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The timeline of one run, with the purpose and the result of each step. The rules read nothing else.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::Duration;
+
+use crate::event::{Cause, EventKind, Failure, Outcome};
+use crate::explore::experiments::script::Phase;
+use crate::timeline::members::{Change, MemberChange};
+use crate::timeline::{Entry, Observed, Period, Repetitions, list_links};
+
+/// After a longer outage, Docker's pause between two restarts can exceed 30 seconds.
+const OUTAGE_WITH_SHORT_PAUSES: Duration = Duration::from_secs(50);
+
+/// A step that the exploration has written.
+#[derive(Clone, Copy)]
+pub(in crate::explore) struct StepTrace {
+    pub phase: Phase,
+    pub round: usize,
+    pub took: Duration,
+}
+
+#[derive(Default)]
+pub(in crate::explore) struct Trace {
+    pub entries: Vec<Entry>,
+    /// By their numbers. The user's own steps are missing.
+    pub steps: BTreeMap<usize, StepTrace>,
+    /// The members on which the last step has failed.
+    pub failed_members: Vec<String>,
+    pub took: Duration,
+    /// The number of the step that began last.
+    pub last_step: usize,
+    /// Maps each instance name to its suite.
+    suites: HashMap<String, String>,
+    failure: Option<Failure>,
+}
+
+pub(in crate::explore) struct StateChange<'a> {
+    pub suite: &'a str,
+    pub phase: Phase,
+    pub state: &'a MemberChange,
+}
+
+impl Trace {
+    pub fn add_event(&mut self, event: &EventKind) {
+        match event {
+            EventKind::SubjectStarted {
+                members, suites, ..
+            } => {
+                let pairs = members.iter().cloned().zip(suites.iter().cloned());
+                self.suites.extend(pairs);
+            }
+            EventKind::StepStarted { place, .. } if place.step.len() == 1 => {
+                self.last_step = place.step[0];
+                self.failed_members.clear();
+            }
+            EventKind::StepFinished {
+                place,
+                outcome,
+                duration,
+                ..
+            } => {
+                if let [number] = place.step[..]
+                    && let Some(step) = self.steps.get_mut(&number)
+                {
+                    step.took = *duration;
+                }
+                if matches!(outcome, Outcome::Failed(_)) {
+                    let suite = place
+                        .instance
+                        .as_ref()
+                        .and_then(|name| self.suites.get(name));
+                    self.failed_members.extend(suite.cloned());
+                }
+            }
+            EventKind::SubjectFinished {
+                outcome, duration, ..
+            } => {
+                self.took = *duration;
+                if let Outcome::Failed(failure) = outcome {
+                    self.failure = Some(failure.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub fn failure(&self) -> Option<&Failure> {
+        self.failure.as_ref()
+    }
+
+    pub fn last_phase(&self) -> Phase {
+        let step = self.steps.get(&self.last_step);
+        step.map_or(Phase::Setup, |step| step.phase)
+    }
+
+    pub fn last_round(&self) -> usize {
+        self.steps.get(&self.last_step).map_or(0, |step| step.round)
+    }
+
+    pub fn failed_phase(&self) -> Option<Phase> {
+        self.failure.as_ref().map(|_| self.last_phase())
+    }
+
+    /// Why the run says nothing about its fault.
+    pub fn find_doubt(&self) -> Option<String> {
+        let failure = self.failure()?;
+        if self.last_phase() < Phase::Fault {
+            let message = &failure.message;
+            return Some(format!(
+                "the cluster did not work before the fault: {message}"
+            ));
+        }
+        let is_result = matches!(failure.cause, Cause::Verify | Cause::Converge);
+        (!is_result).then(|| failure.message.clone())
+    }
+
+    pub fn suite(&self, instance: &str) -> Option<&str> {
+        self.suites.get(instance).map(String::as_str)
+    }
+
+    fn step_of(&self, entry: &Entry) -> Option<&StepTrace> {
+        self.steps.get(entry.step.first()?)
+    }
+
+    /// The entries of `phase` in the last round, the latest first.
+    fn entries_of(&self, phase: Phase) -> impl Iterator<Item = &Entry> {
+        let round = self.last_round();
+        self.entries.iter().rev().filter(move |entry| {
+            let step = self.step_of(entry);
+            step.is_some_and(|step| step.phase == phase && step.round == round)
+        })
+    }
+
+    /// The time of `phase` in the last round.
+    pub fn time_of(&self, phase: Phase) -> Duration {
+        let round = self.last_round();
+        let steps = self.steps.values();
+        let own = steps.filter(|step| step.phase == phase && step.round == round);
+        own.map(|step| step.took).sum()
+    }
+
+    /// The last probe of `phase`, with the time in which it ran.
+    pub fn probe(&self, phase: Phase) -> Option<(&Repetitions, Period)> {
+        self.entries_of(phase)
+            .find_map(|entry| match &entry.observed {
+                Observed::Repetitions(runs) => Some((&**runs, Period::new(runs.began, entry.at))),
+                _ => None,
+            })
+    }
+
+    pub fn repetitions(&self, phase: Phase) -> Option<&Repetitions> {
+        self.probe(phase).map(|(runs, _)| runs)
+    }
+
+    /// The messages that the check has sent in the last probe of `phase`.
+    pub fn count_requests(&self, phase: Phase) -> u64 {
+        let observer = self
+            .entries_of(phase)
+            .find_map(|entry| match &entry.observed {
+                Observed::Check(check) => Some(&check.viewpoint.observer),
+                _ => None,
+            });
+        let Some(((_, period), observer)) = self.probe(phase).zip(observer) else {
+            return 0;
+        };
+        let sent = list_links(&self.entries, period).filter(|link| link.from == *observer);
+        sent.map(|link| link.messages).sum()
+    }
+
+    pub fn changes(&self) -> impl Iterator<Item = StateChange<'_>> {
+        self.entries
+            .iter()
+            .filter_map(|entry| match &entry.observed {
+                Observed::Member(state) => Some(StateChange {
+                    suite: self.suite(&state.member)?,
+                    phase: self.step_of(entry).map_or(Phase::Setup, |step| step.phase),
+                    state,
+                }),
+                _ => None,
+            })
+    }
+
+    pub fn last_states(&self) -> BTreeMap<&str, &MemberChange> {
+        self.changes()
+            .map(|change| (change.suite, change.state))
+            .collect()
+    }
+
+    /// The suites that have come back at another address.
+    pub fn list_moved(&self) -> BTreeSet<&str> {
+        let moved = self
+            .entries
+            .iter()
+            .filter_map(|entry| match &entry.observed {
+                Observed::Moved { member } => self.suite(member),
+                _ => None,
+            });
+        moved.collect()
+    }
+
+    /// Whether a restart policy has acted.
+    pub fn has_restarts(&self) -> bool {
+        self.changes()
+            .any(|change| matches!(change.state.change, Change::Restarted(_)))
+    }
+
+    /// Whether the engine may have made the recovery slow, by its growing pause between restarts.
+    pub fn may_have_awaited_restart(&self) -> bool {
+        self.has_restarts() && self.time_of(Phase::Watch) > OUTAGE_WITH_SHORT_PAUSES
+    }
+}
+
+/// The time until the steady passes of a probe began, in whole seconds.
+pub(in crate::explore) fn time_to_recover(runs: &Repetitions) -> Duration {
+    let micros = runs
+        .passing_since
+        .map_or(0, |since| since.saturating_sub(runs.began));
+    Duration::from_secs(Duration::from_micros(micros).as_secs())
+}
+
+/// The last output of a check that has failed, unless it hung.
+pub(in crate::explore) fn last_error(runs: &Repetitions) -> Option<String> {
+    runs.last_error.clone().filter(|_| !runs.has_hung)
+}

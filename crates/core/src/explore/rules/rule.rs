@@ -1,0 +1,148 @@
+//! What a rule is: the steps that measure it, and a pure function of their timeline.
+
+use std::time::Duration;
+
+use crate::explore::experiments::experiment::Experiment;
+use crate::explore::experiments::script::{Phase, Script};
+use crate::explore::lab::trace::Trace;
+use crate::explore::results::Severity;
+
+/// A slower check runs fewer times.
+const SLOW_CHECK: Duration = Duration::from_secs(3);
+
+pub(in crate::explore) struct Rule {
+    pub word: &'static str,
+    /// Its key in `rules`.
+    pub key: &'static str,
+    /// The word of the rule that one bug commonly breaks in its place, or its own.
+    pub family: &'static str,
+    /// Without one, its key takes only `true` and `false`.
+    pub default_limit: Option<Duration>,
+    /// A reproducer ends with the steps of this phase.
+    pub phase: Phase,
+    /// The worst that a breach can be.
+    pub worst: Severity,
+    /// Whether it is a promise of one service, so that all breaches by its loss are one finding.
+    pub is_about_service: bool,
+    /// Whether its steps run even if it is off, because the next fault needs a healthy cluster.
+    pub is_always_measured: bool,
+    pub applies: fn(&Case<'_>) -> bool,
+    /// Adds its steps to those of the scenario. In a reproducer, they must fail if it is broken.
+    pub add_steps: fn(&Case<'_>, &mut Script),
+    pub judge: fn(&Case<'_>, &Trace) -> Option<Breach>,
+}
+
+impl Rule {
+    /// The usual values.
+    pub const BASE: Self = Self {
+        word: "",
+        key: "",
+        family: "",
+        default_limit: None,
+        phase: Phase::Recovery,
+        worst: Severity::Damage,
+        is_about_service: false,
+        is_always_measured: false,
+        applies: |_| true,
+        add_steps: |_, _| {},
+        judge: |_, _| None,
+    };
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::explore) enum Purpose {
+    /// The steps measure, and go on after a broken rule if they can.
+    Search,
+    /// The steps fail if the rule is broken this badly.
+    Reproduce(Severity),
+}
+
+/// One experiment, as one rule sees it.
+pub(in crate::explore) struct Case<'a> {
+    pub experiment: &'a Experiment,
+    pub purpose: Purpose,
+    /// A longer failure breaks the rule.
+    pub limit: Duration,
+    /// A longer failure is damage.
+    pub patience: Duration,
+    pub has_check: bool,
+    /// The services with ports, which stand in for a missing check.
+    pub members_with_ports: Option<String>,
+    /// The time of the slowest check without a fault, in whole seconds.
+    pub usual_check: Duration,
+    /// A check that takes longer hangs.
+    pub hang_limit: Duration,
+}
+
+impl Case<'_> {
+    pub fn is_search(&self) -> bool {
+        self.purpose == Purpose::Search
+    }
+
+    /// How long a step waits for a failure to end. The search leaves the second half of the patience to
+    /// the confirmation.
+    pub fn window(&self) -> Duration {
+        match self.purpose {
+            Purpose::Search => Duration::from_secs((self.limit + self.patience).as_secs() / 2),
+            Purpose::Reproduce(Severity::Damage) => self.patience,
+            Purpose::Reproduce(Severity::Delay) => self.limit,
+        }
+        .max(self.limit)
+    }
+
+    pub fn has_slow_check(&self) -> bool {
+        self.usual_check > SLOW_CHECK
+    }
+
+    /// The passes in a row that a probe demands. A reproducer asks twice as often, so that it does not
+    /// pass by luck.
+    pub fn runs(&self, usual: u32) -> u32 {
+        let count = if self.has_slow_check() {
+            usual.div_ceil(3)
+        } else {
+            usual
+        };
+        if self.is_search() { count } else { 2 * count }
+    }
+
+    /// A failure that has outlasted the [window](Self::window).
+    pub fn unfinished(&self, message: String) -> Breach {
+        let severity = match self.purpose {
+            Purpose::Search => Severity::Damage,
+            Purpose::Reproduce(severity) => severity,
+        };
+        Breach {
+            severity,
+            is_lower_bound: true,
+            ..Breach::delay(message, self.window())
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(in crate::explore) struct Breach {
+    pub severity: Severity,
+    /// A sentence that says what was measured.
+    pub message: String,
+    pub lasted: Duration,
+    /// Whether the measurement has ended before the failure.
+    pub is_lower_bound: bool,
+    /// The members that broke.
+    pub members: Vec<String>,
+    /// The last output of the check.
+    pub error: Option<String>,
+}
+
+impl Breach {
+    /// A failure that has ended by itself.
+    pub fn delay(message: String, lasted: Duration) -> Self {
+        Self {
+            severity: Severity::Delay,
+            message,
+            lasted,
+            is_lower_bound: false,
+            members: Vec::new(),
+            error: None,
+        }
+    }
+}

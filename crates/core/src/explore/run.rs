@@ -1,0 +1,124 @@
+//! The course of an exploration: the baseline, the search, the removal of the machines, and the conclusions.
+
+use banquet_sdk::wording::time;
+use futures::future::join_all;
+use tokio::time::Instant;
+
+use super::baseline;
+use super::copies::Copies;
+use super::coverage::conclude;
+use super::explorer::Explorer;
+use super::lab::copy::{COPY_SUFFIX, Condition, Lab};
+use super::lab::record::Record;
+use super::results::Exploration;
+use super::resume::initial_results;
+use super::shared::{Options, Shared, Update};
+use super::stack::Stack;
+use crate::event::{Cause, Failure};
+use crate::verdict::text::count_of;
+
+/// Explores `stack`, and removes its machines. The results are masked.
+///
+/// # Errors
+/// It could not begin. Later failures are in the results.
+pub async fn explore(
+    stack: &Stack,
+    options: &Options,
+    report: &dyn Fn(Update<'_>),
+) -> Result<Exploration, Failure> {
+    let shared = Shared {
+        stack,
+        options,
+        report,
+        started: Instant::now(),
+        results: initial_results(stack, options)?.into(),
+        record: Record::begin(stack, &options.id, &options.records, options.part)?.into(),
+        ending: options.stop.soon.child_token(),
+        has_private_ports: false.into(),
+        last_report: Instant::now().into(),
+    };
+    let budget = time(stack.settings.budget());
+    report(Update::Phase(format!(
+        "Starting {}. The budget is {budget}.",
+        stack.cluster.name
+    )));
+    if options.resume {
+        let kept = shared.results.borrow();
+        shared.note(format!(
+            "Resuming with {} and {} of the last run. They are not tested again, even if you have changed the code.",
+            count_of(kept.experiments.len(), "experiment"),
+            count_of(kept.findings.len(), "finding"),
+        ));
+    }
+    let copies = Copies::new(&shared);
+    let labs: Vec<Lab<'_>> = (0..copies.limit())
+        .map(|number| Lab::new(&shared, number))
+        .collect();
+    let mut error = search(&shared, &copies, &labs).await.err();
+    report(Update::Phase("Removing the machines".into()));
+    let removals = join_all(labs.iter().map(Lab::destroy)).await;
+    match (removals.into_iter().find_map(Result::err), &mut error) {
+        (None, _) => stack.template.finish(),
+        (Some(failure), Some(error)) => error.hints.extend(failure.hints.last().cloned()),
+        (Some(failure), None) => error = Some(failure),
+    }
+    Ok(finish(&shared, error))
+}
+
+async fn search<'a>(
+    shared: &'a Shared<'a>,
+    copies: &'a Copies<'a>,
+    labs: &[Lab<'_>],
+) -> Result<(), Failure> {
+    shared.stack.template.begin()?;
+    remove_abandoned_copies(shared).await?;
+    let baseline = baseline::measure(shared, &labs[0]).await?;
+    copies.prepare(&labs[0], &baseline.writer).await?;
+    Explorer::new(shared, baseline, copies)
+        .run(&labs[..copies.limit()])
+        .await
+}
+
+/// An exploration that was killed may have had more copies than this one will.
+async fn remove_abandoned_copies(shared: &Shared<'_>) -> Result<(), Failure> {
+    let prefix = format!("{}{COPY_SUFFIX}", shared.stack.cluster.name);
+    for cluster in shared.stack.session.strays().clusters {
+        if let Some(number) = cluster
+            .name
+            .strip_prefix(&prefix)
+            .and_then(|rest| rest.parse().ok())
+        {
+            shared.note(format!(
+                "Removing {}, which an earlier exploration has left.",
+                cluster.name
+            ));
+            let lab = Lab::new(shared, number);
+            lab.condition.set(Condition::Broken);
+            lab.destroy().await?;
+        }
+    }
+    Ok(())
+}
+
+/// Draws the conclusions, and completes the record.
+fn finish(shared: &Shared<'_>, error: Option<Failure>) -> Exploration {
+    let mut results = shared.results.take();
+    results.error = error;
+    conclude(&mut results, shared.stack);
+    if let Some(weakness) = results.warnings.first().filter(|_| shared.options.gate) {
+        let message = format!("a gate allows no weak pass: {}", weakness.code);
+        results.error = Some(Failure::new(Cause::Verify, message));
+    }
+    shared.results.replace(results);
+    let stored = shared.store();
+    let mut results = shared.results.take();
+    let stored = stored.and_then(|()| {
+        let mut record = shared.record.borrow_mut();
+        record.finish(&results, shared.started.elapsed())
+    });
+    if let Err(error) = stored {
+        let failure = Failure::from(error).prefixed("store the results");
+        results.error.get_or_insert(failure);
+    }
+    results
+}

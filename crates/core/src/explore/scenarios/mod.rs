@@ -1,0 +1,76 @@
+//! One file for each scenario. Of two experiments that are worth the same, the earlier one in [`ALL`] runs first.
+
+mod blocked;
+mod cut;
+mod early_start;
+mod in_turn;
+mod isolate;
+mod kill;
+mod new_address;
+mod pair;
+mod pause;
+mod recreate;
+mod restart;
+mod silent_kill;
+mod slow;
+
+pub(super) use new_address::NEW_ADDRESS;
+
+use super::experiments::experiment::Scenario;
+
+pub(super) static ALL: &[&Scenario] = &[
+    &restart::RESTART,
+    &kill::KILL,
+    &silent_kill::SILENT_KILL,
+    &pause::PAUSE,
+    &isolate::ISOLATE,
+    &recreate::RECREATE,
+    &new_address::NEW_ADDRESS,
+    &early_start::EARLY_START,
+    &cut::CUT,
+    &slow::SLOW,
+    &slow::VERY_SLOW,
+    &blocked::KILL_WHILE_BLOCKED,
+    &pair::KILL_BOTH,
+    &pair::PAUSE_AND_KILL,
+    &in_turn::KILL_IN_TURN,
+];
+
+/// The words of the faults of members, or of links.
+pub fn list_faults(of_links: bool) -> Vec<&'static str> {
+    let mut faults = Vec::new();
+    for scenario in ALL {
+        if scenario.is_of_link() == of_links && !faults.contains(&scenario.fault) {
+            faults.push(scenario.fault);
+        }
+    }
+    faults
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use super::*;
+
+    #[test]
+    fn each_scenario_has_its_own_words_and_a_hazard() {
+        let mut words = HashSet::new();
+        for scenario in ALL {
+            assert!(words.insert((scenario.fault, scenario.variation)));
+            assert!(!scenario.fault.is_empty() && !scenario.hazards.is_empty());
+        }
+    }
+
+    #[test]
+    fn contributing_shows_a_scenario_and_a_rule_as_they_are() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../CONTRIBUTING.md");
+        let page = std::fs::read_to_string(page).unwrap();
+        for example in [
+            include_str!("new_address.rs"),
+            include_str!("../rules/stops.rs"),
+        ] {
+            assert!(page.contains(&format!("```rs\n{example}```")), "{example}");
+        }
+    }
+}
