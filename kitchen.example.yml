@@ -98,14 +98,18 @@ explore:
   budget: 15m
   fail_fast: false
   seed: 1
-  concurrency: 1
+  concurrency: 1            # or auto
+  fail_on: any              # or damage
+  start_timeout: 5m
+  damage_after: 2m
   # only: [db]
   # entrance: [lb]          # these two are measured by default
   # replicas: {web: [blue, green]}
   rules: {recovers: 30s, returns: 60s, answers: 15s, fails_over: 10s, stops: true}
   accept: [{rule: recovers, member: db, fault: recreate}]
 # In another file, such as a reproducer:
-# based_on: {file: kitchen.yml, multisuite: shop, platform: debian-12, after: 3, steps: [reboot db]}
+# based_on: {file: kitchen.yml, multisuite: shop, platform: debian-12, setup: [converge db], steps: [reboot db]}
+# reproducer_format: 1
 
 # --- Your own faults: docs/faults.md.
 faults:

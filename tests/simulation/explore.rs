@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banquet_core::explore::{Exploration, Finding};
+use banquet_core::explore::{Exploration, Finding, Severity};
 use banquet_core::run::Cause;
 use insta::assert_snapshot;
 use kitchen::report::Format;
@@ -54,14 +54,11 @@ fn project(settings: &str, bugs: &[(&str, &str)]) -> Simulation {
 }
 
 fn describe(findings: &[Finding]) -> Vec<String> {
-    Vec::from_iter(findings.iter().map(|it| {
-        format!(
-            "{} {} {}",
-            it.rule.word(),
-            it.fault.word(),
-            it.members.join(" ")
-        )
-    }))
+    Vec::from_iter(
+        findings
+            .iter()
+            .map(|it| format!("{} {} {}", it.rule, it.fault, it.members.join(" "))),
+    )
 }
 
 fn names(results: &Exploration) -> Vec<&str> {
@@ -117,7 +114,9 @@ fn lost_data_needs_a_new_machine() {
 
 #[test]
 fn proxy_that_tries_one_replica_does_not_fail_over() {
-    assert_found(NO_FAILOVER, "app", "fails-over pause app1");
+    let reproducer = assert_found(NO_FAILOVER, "app", "fails-over stop app1");
+    // On new machines, the other replica may have its role.
+    assert!(reproducer.contains("- stop app2"), "{reproducer}");
 }
 
 #[test]
@@ -129,7 +128,7 @@ fn forced_stop_is_reduced_to_a_plain_one() {
 fn hang_counts_only_behind_the_entrance() {
     let hang = ("curl lb,", "curl lb || sleep 99,");
     let results = project("fail_fast: true", &[hang]).explore(|_| {});
-    assert_eq!(describe(&results.findings), ["answers silent-kill db"]);
+    assert_eq!(describe(&results.findings), ["answers stop db"]);
     let results = project("only: lb, budget: 3m", &[hang]).explore(|_| {});
     assert!(names(&results).contains(&"pause lb"));
     assert_eq!(describe(&results.findings), ["answers cut app1 app2 lb"]);
@@ -140,7 +139,7 @@ fn replica_that_stays_down_is_found_although_the_check_passes() {
     assert_found(
         ("name: app1,", "name: app1, start: service stop,"),
         "app1",
-        "returns kill app1",
+        "returns stop app1",
     );
 }
 
@@ -148,7 +147,10 @@ fn replica_that_stays_down_is_found_although_the_check_passes() {
 fn symptoms_of_one_bug_are_merged_and_those_of_two_are_not() {
     let settings = "only: db, rules: {recovers: 2s}";
     let one = project(settings, &[NO_RESTART]).explore(|_| {});
-    assert_eq!(describe(&one.findings), ["recovers silent-kill db"]);
+    assert_eq!(
+        describe(&one.findings),
+        ["recovers stop db", "recovers silent-kill db"]
+    );
     assert!(one.findings[0].shown_by.contains_key("recreate db"));
     let two = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
     assert_eq!(
@@ -158,15 +160,122 @@ fn symptoms_of_one_bug_are_merged_and_those_of_two_are_not() {
 }
 
 #[test]
-fn plain_restart_replaces_the_harsher_fault_that_showed_the_bug() {
-    let settings = "only: db, budget: 50s, rules: {recovers: 2s}";
-    let mut sim = project(settings, &[]);
-    sim.edit("budget: 50s", "budget: 12s").explore(|_| {});
-    sim.edit("budget: 12s", "budget: 50s")
-        .edit(NO_RESTART.0, NO_RESTART.1);
-    let results = sim.explore(|it| it.resume = true);
+fn plain_restart_is_the_finding_even_if_it_belongs_to_another_part() {
+    let settings = "only: db, fail_fast: true, rules: {recovers: 2s}";
+    for number in [1, 2] {
+        let results =
+            project(settings, &[NO_RESTART]).explore(|options| options.part = Some((number, 2)));
+        assert_eq!(describe(&results.findings), ["recovers stop db"]);
+    }
+}
+
+const SLOW_START: Bug = (
+    "test -e /data/rows || service stop",
+    "service stop; later 40 service start",
+);
+
+#[test]
+fn slow_recovery_is_a_delay_with_its_time() {
+    let results = project("only: db, budget: 1m", &[SLOW_START]).explore(|_| {});
     assert_eq!(describe(&results.findings), ["recovers stop db"]);
-    assert!(results.findings[0].shown_by.contains_key("new-address db"));
+    assert_eq!(results.findings[0].severity(), Severity::Delay);
+
+    let mut sim = project("only: db, budget: 1m, fail_on: damage", &[SLOW_START]);
+    let results = sim.explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
+    assert!((39.0..42.0).contains(&results.delays[0].seconds));
+    // No confirmation has needed new machines.
+    assert_eq!(sim.calls(&["create"]).len(), 5);
+    assert!(sim.report(Format::Terminal).contains("Delays"));
+}
+
+#[test]
+fn failure_that_ends_during_its_confirmation_is_no_damage() {
+    let slower = ("later 40", "later 100");
+    let settings = "only: db, budget: 1m, fail_on: damage";
+    let results = project(settings, &[SLOW_START, slower]).explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
+    assert!((99.0..102.0).contains(&results.delays[0].seconds));
+
+    let settings = format!("{settings}, damage_after: 90s");
+    let results = project(&settings, &[SLOW_START, slower]).explore(|_| {});
+    assert_eq!(results.findings[0].severity(), Severity::Damage);
+}
+
+#[test]
+fn hang_is_measured_once_and_a_polling_check_does_not_hang() {
+    let settings = "only: db, budget: 3m, fail_on: damage";
+    let results = project(settings, &[("curl lb,", "curl lb || sleep 50,")]).explore(|_| {});
+    let [delay] = &results.delays[..] else {
+        panic!("{:?}", results.delays);
+    };
+    assert_eq!((&*delay.rule, delay.is_lower_bound), ("answers", false));
+    assert!((50.0..53.0).contains(&delay.seconds));
+
+    let polls = format!("{}curl lb,", "curl lb || sleep 2; ".repeat(10));
+    let results = project(settings, &[("curl lb,", &polls)]).explore(|_| {});
+    assert!(results.experiments[0].seconds > 20.0);
+    assert!(results.delays.is_empty(), "{:?}", results.delays);
+}
+
+#[test]
+fn reproducer_finds_the_replica_that_does_the_work() {
+    let leader = ("proxies 2 app1 app2", "proxies 1 app2");
+    let mut sim = project("only: app, fail_fast: true", &[leader]);
+    let results = sim.explore(|_| {});
+    assert_eq!(names(&results), ["stop busiest:app*"]);
+    let test = format!("test --gate --file {}", results.findings[0].reproducer);
+    sim.kitchen(&test).exits(10).prints("chosen: app2");
+    sim.edit("proxies 1 app2", "proxies 1 app1");
+    sim.kitchen(&test).exits(10).prints("chosen: app1");
+}
+
+#[test]
+fn confirmation_that_cannot_run_is_repeated_and_never_a_pass() {
+    let settings = "only: db, fail_fast: true, budget: 30s";
+    let breaks_setups = |numbers: &str| {
+        let step = format!("command: fail-in-project {numbers}");
+        project(settings, &[NO_RESTART, ("command: 'true'", &step)]).explore(|_| {})
+    };
+    assert_eq!(
+        describe(&breaks_setups("2 3").findings),
+        ["recovers stop db"]
+    );
+    let results = breaks_setups("2 3 4 5 6 7");
+    assert_eq!(results.cause(), Some(Cause::Converge));
+    assert!(results.error.unwrap().message.contains("could not run"));
+}
+
+#[test]
+fn service_without_a_fault_is_a_weak_pass() {
+    let results = project("budget: 12s", &[]).explore(|_| {});
+    assert_eq!(names(&results), ["stop db"]);
+    assert_eq!(
+        results.warnings[0].message,
+        "the budget ended before a fault of app, lb"
+    );
+    let chosen = project("budget: 12s, only: db", &[]).explore(|_| {});
+    assert!(chosen.warnings.is_empty());
+}
+
+#[test]
+fn reproducer_follows_new_steps_and_refuses_missing_ones() {
+    let mut sim = project("only: db, fail_fast: true", &[NO_RESTART]);
+    let path = sim.explore(|_| {}).findings[0].reproducer.clone();
+    let test = format!("test --file {path}");
+    sim.edit("  - {step: exec db,", "  - sleep 1s\n  - {step: exec db,");
+    sim.kitchen(&test).exits(10).prints("still fails");
+    sim.edit("  - {step: exec lb,", "  - reboot db\n  - {step: exec lb,");
+    sim.kitchen(&test)
+        .exits(3)
+        .prints("`exec lb` no longer runs");
+
+    let newer = sim
+        .files()
+        .read(&path)
+        .replace("reproducer_format: 1", "reproducer_format: 2");
+    sim.file(&path, &newer);
+    sim.kitchen(&test).exits(3).prints("has format 2");
 }
 
 #[test]
@@ -320,7 +429,7 @@ fn check_that_rarely_fails_by_itself_causes_no_finding() {
 
 #[test]
 fn accepted_finding_does_not_hide_another() {
-    let settings = "only: db, budget: 50s, rules: {recovers: 2s}, accept: [{rule: recovers, member: db, fault: new-address}]";
+    let settings = "only: db, budget: 2m, rules: {recovers: 2s}, accept: [{rule: recovers, member: db, fault: new-address}]";
     let known = project(settings, &[OLD_ADDRESS]).explore(|_| {});
     assert_eq!((known.cause(), known.accepted.len()), (None, 1));
     let new = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
@@ -342,7 +451,7 @@ fn rules_can_be_switched_off() {
 fn bad_check_stops_before_any_fault() {
     for (check, message) in [
         ("exit 1", "always fails"),
-        ("fail-on 6", "is flaky"),
+        ("fail-on 6 14", "is flaky"),
         ("sleep 999", "hangs"),
         ("smoke", "could not run"),
     ] {

@@ -74,8 +74,9 @@ pub fn split(text: &str) -> (Vec<Block>, String) {
 }
 
 /// Keys that stand at the top of a kitchen.yml.
-const TOP: [&str; 16] = [
+const TOP: [&str; 17] = [
     "explore",
+    "reproducer_format",
     "faults",
     "reuse",
     "snapshots",

@@ -172,3 +172,78 @@ fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
     project.kitchen("explore").exits(11).complains("/missing");
     assert_nothing_is_left(&project);
 }
+
+/// `web` forgets its installation in a new container, and then redirects.
+fn blog(port: u16) -> Project {
+    let services = format!("{ANCHORS}services:
+  web: {{<<: *base, init: true, command: httpd -f -h /www, ports: ['127.0.0.1:{port}:80'], volumes: ['./www:/www:ro']}}");
+    let page = "#!/bin/sh
+[ \"$QUERY_STRING\" != install ] || cat /proc/sys/kernel/random/uuid >/installed
+[ -e /installed ] || printf 'Status: 302 Found\\r\\nLocation: /install\\r\\n'
+printf '\\r\\n'
+cat /installed
+";
+    Project::new()
+        .file("compose.yaml", &services)
+        .script("www/cgi-bin/home", page)
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn new_redirect_of_the_url_is_lost_data() {
+    require("compose");
+    require("curl");
+    let port = free_port();
+    let url = format!("http://localhost:{port}/cgi-bin/home");
+    let settings = format!(
+        "explore: {{prepare: curl -fsS {url}?install, url: '{url}', rules: {{recovers: 3s}}}}"
+    );
+    let project = blog(port).file("kitchen.yml", &settings);
+    project
+        .kitchen("explore --fail-fast")
+        .exits(10)
+        .prints("recovers-recreate-web.yml");
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn each_copy_has_the_host_port_and_a_kill_leaves_nothing() {
+    require("compose");
+    require("curl");
+    let port = free_port();
+    // A second installation in one copy would mean that the port has led to the wrong one.
+    let seed = format!(
+        "#!/bin/sh
+url=http://localhost:{port}/cgi-bin/home
+[ -z \"$(curl -sS $url)\" ] || echo twice >>installations
+curl -fsS \"$url?install\" >>installations
+"
+    );
+    let project = blog(port)
+        .script("seed", &seed)
+        .file("kitchen.yml", "explore: {rules: {recovers: 3s}}");
+    let command = format!(
+        "explore --prepare ./seed --url http://localhost:{port}/cgi-bin/home --concurrency=auto"
+    );
+    let running = project.start(&command).until("[2/");
+    assert!(std::net::TcpStream::connect(("127.0.0.1", port)).is_err());
+    // The finding under `recreate` needs new machines, even if the load allows no second copy.
+    let running = running.until("Confirming");
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(120);
+    while project.read("installations").lines().count() < 2 {
+        assert!(std::time::Instant::now() < deadline);
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+    running.signal("KILL").wait();
+    assert!(!project.read("installations").contains("twice"));
+    project
+        .kitchen("list")
+        .succeeds()
+        .prints("exploration-compose");
+    project.kitchen("destroy").succeeds();
+    assert_nothing_is_left(&project);
+    project
+        .kitchen("gc")
+        .succeeds()
+        .prints("Nothing was left behind");
+}

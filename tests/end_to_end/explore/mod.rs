@@ -72,6 +72,55 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
 }
 
 #[test]
+#[ignore = "slow, needs sandbox"]
+fn copies_of_a_killed_exploration_are_listed_and_removed() {
+    require("sandbox");
+    for removal in ["destroy", "gc --yes", "explore --budget 1s"] {
+        let project = fixture().env("FIXED", "1");
+        let running = project.start("explore -c 2").until("[2/");
+        running.signal("KILL").wait();
+        project.kitchen("list").succeeds().prints("shop-host-x1");
+        project.kitchen(removal).succeeds();
+        assert_eq!(processes(&project), 0, "{removal}");
+        project.kitchen("list").succeeds().prints_no("shop-host-x1");
+    }
+}
+
+#[test]
+#[ignore = "slow, needs sandbox"]
+fn reproducer_has_no_secret_and_still_runs() {
+    require("sandbox");
+    let seed =
+        "#!/bin/sh\n[ \"$1\" = \"$API_TOKEN\" ] && [ \"$2\" = 'db://ann:battery-staple@db' ]\n";
+    let settings = "explore: {prepare: ./seed <%= ENV['API_TOKEN'] %> db://ann:battery-staple@db}";
+    let project = fixture()
+        .env("API_TOKEN", "correct-horse")
+        .script("seed", seed)
+        .file("kitchen.local.yml", settings);
+    project.kitchen("explore --fail-fast").exits(10);
+    let reproducer = project.read(".kitchen/explore/recovers-stop-store.yml");
+    assert!(
+        !reproducer.contains("horse") && !reproducer.contains("staple"),
+        "{reproducer}"
+    );
+    let project = project
+        .env("FIXED", "1")
+        .env("KITCHEN_YAML", ".kitchen/explore/recovers-stop-store.yml");
+    project.kitchen("test").succeeds();
+
+    let elsewhere = fixture().script("seed", seed).file("bug.yml", &reproducer);
+    let elsewhere = elsewhere
+        .env("KITCHEN_YAML", "bug.yml")
+        .env("FIXED", "1")
+        .env("API_TOKEN", "another-horse");
+    elsewhere.kitchen("test").exits(3);
+    elsewhere
+        .env("KITCHEN_SECRET_1", "battery-staple")
+        .kitchen("test")
+        .succeeds();
+}
+
+#[test]
 #[ignore = "needs xmllint, sandbox"]
 fn parts_are_merged_into_one_report() {
     require("sandbox");
@@ -183,7 +232,7 @@ fn cell_of_the_report_opens_its_timeline() {
         page.eval(&format!("document.querySelector('{link}').click()"));
         assert_eq!(
             page.eval(&visible(".timeline figcaption")),
-            json!(["silent-kill store"])
+            json!(["stop store"])
         );
     }
     assert_ne!(page.eval(&visible(".trial .outage")), json!([]));

@@ -128,6 +128,11 @@ impl Machines {
         writeln!(journal.unwrap(), "{call}").unwrap();
     }
 
+    pub fn count_calls(&self, call: &str) -> usize {
+        let journal = std::fs::read_to_string(&self.journal).unwrap();
+        journal.lines().filter(|line| *line == call).count()
+    }
+
     pub fn resolve_suite(&self, suite: &str) -> Option<IpAddr> {
         let (list, instance) = (self.list.lock().unwrap(), format!("{suite}-host"));
         Some(list.iter().find(|it| it.instance == instance)?.address)

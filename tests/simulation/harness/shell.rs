@@ -16,6 +16,7 @@
 //! | `later SECONDS COMMAND` | runs the command in the background |
 //! | `crash CODE`, `vanish` | ends the machine's main process; removes the machine as a cleanup job would |
 //! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
+//! | `fail-in-project NUMBERS` | fails if its Nth call in the project is listed, whatever happens to the machines |
 //! | `fail-once` | fails at its first call in the project, whatever happens to the machines |
 //!
 //! Any other command is not found, and exits with 127. A machine with the file `/clocks` shares the clock of
@@ -208,6 +209,11 @@ impl Shell {
             }
             ["fail-once"] => {
                 require(self.with_machine(|it| std::mem::replace(&mut it.has_failed, true)))?;
+            }
+            ["fail-in-project", ref numbers @ ..] => {
+                self.machines.record_call("fail-in-project");
+                let count = self.machines.count_calls("fail-in-project");
+                require(!numbers.contains(&count.to_string().as_str()))?;
             }
             ["later", seconds, ref command @ ..] => self.run_later(seconds, command),
             ["crash", code] => self.with_machine(|it| {

@@ -343,6 +343,7 @@ mod tests {
             .into(),
             clusters: [("app-host".into(), vec!["a-host".into(), "b-host".into()])].into(),
             states: states.collect(),
+            abandoned: None,
             elsewhere: BTreeSet::new(),
             newer: NewerFiles::default(),
         }

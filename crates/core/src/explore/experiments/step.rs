@@ -5,7 +5,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 /// The pause between two runs of the check. A shorter one would keep a processor busy for each copy.
-const USUAL_INTERVAL: Duration = Duration::from_millis(200);
+const USUAL_INTERVAL: Duration = Duration::from_millis(300);
+/// The pause in a probe that lasts for at least `LONG_PROBE`.
+const LONG_INTERVAL: Duration = Duration::from_secs(1);
+const LONG_PROBE: Duration = Duration::from_secs(30);
 /// The most by which a request may outlast the usual check, if no rule watches it.
 const TRAFFIC_PATIENCE: Duration = Duration::from_secs(10);
 /// The traffic goes on for this time after the steps of [`Step::UnderTraffic`] have begun.
@@ -146,11 +149,16 @@ impl Step {
 
 impl Probe {
     fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
+        let usual_interval = if self.length >= Some(LONG_PROBE) {
+            LONG_INTERVAL
+        } else {
+            USUAL_INTERVAL
+        };
         let mut keys = dialect.check?.clone();
         keys["within"] = json!(self.within.map(seconds));
         keys["count"] = json!(self.count);
         keys["for"] = json!(self.length.map(seconds));
-        keys["interval"] = json!(seconds(self.interval.unwrap_or(USUAL_INTERVAL)));
+        keys["interval"] = json!(seconds(self.interval.unwrap_or(usual_interval)));
         keys["limit"] = json!(self.limit.map(seconds));
         keys["allow_errors"] = json!(self.allows_errors.then_some(true));
         keys["allow_hangs"] = json!(self.allows_hangs.then_some(true));

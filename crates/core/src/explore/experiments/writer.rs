@@ -217,6 +217,7 @@ impl<'a> Writer<'a> {
             let probe = Probe {
                 count: 5,
                 length: Some(CONTROL_TIME),
+                interval: Some(Duration::from_millis(100)),
                 limit: Some(self.hang_limit()),
                 ..Probe::default()
             };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::explore::experiments::script::Phase;
-use crate::timeline::members::{Change, MemberChange};
+use crate::timeline::members::MemberChange;
 use crate::timeline::{Entry, Observed, Period, Repetitions, list_links};
 
 /// After a longer outage, Docker's pause between two restarts can exceed 30 seconds.
@@ -200,8 +200,11 @@ impl Trace {
 
     /// Whether a restart policy has acted.
     pub fn has_restarts(&self) -> bool {
-        self.changes()
-            .any(|change| matches!(change.state.change, Change::Restarted(_)))
+        let mut counts = HashMap::new();
+        self.changes().any(|change| {
+            let before = counts.insert(change.suite, change.state.restarts);
+            before.is_some_and(|before| change.state.restarts > before)
+        })
     }
 
     /// Whether the engine may have made the recovery slow, by its growing pause between restarts.

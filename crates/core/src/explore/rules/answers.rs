@@ -34,7 +34,8 @@ fn applies(case: &Case<'_>) -> bool {
     let experiment = case.experiment;
     let cast = &experiment.cast;
     let is_behind_entrance = match experiment.scenario.effect {
-        Effect::Replaces => false,
+        // The restart of the server shows the same hangs as an early start.
+        Effect::Replaces | Effect::Reorders => false,
         // A delay adds up over round trips. That is a hang only if it is small, and the check is quick.
         Effect::SlowsLink if !experiment.is_long() || case.has_slow_check() => false,
         Effect::CutsLink | Effect::SlowsLink => cast.target.is_requested,

@@ -47,6 +47,10 @@ impl MemberTrack {
             Status::Stopped if !is_same || (reading.may_exit && !self.may_exit) => {
                 Some(Change::Ended(reading.ending))
             }
+            // So can a service that crashes in a loop.
+            Status::Stopped if reading.restarts > self.restarts => {
+                Some(Change::Ended(reading.ending))
+            }
             Status::Running if before.is_none() => Some(Change::FirstSeen),
             Status::Running if !is_same => Some(Change::Started),
             Status::Paused if !is_same => Some(Change::Paused),

@@ -19,6 +19,8 @@ use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::traffic::Gap;
 
 const MIN_PAUSE: Duration = Duration::from_millis(250);
+/// An exploration has many clusters, and needs exact times only of its checks.
+const MIN_EXPLORATION_PAUSE: Duration = Duration::from_secs(2);
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 /// A pause is this many times as long as the quickest reading, so that a large cluster is read less often.
 const PAUSE_FACTOR: u32 = 20;
@@ -59,7 +61,12 @@ pub(super) async fn close_monitors(job: &Job<'_>) {
 /// Never returns.
 pub(super) async fn keep_sampling(job: &Job<'_>) {
     let (monitor, mut quickest) = (&job.monitor, None::<Duration>);
-    let mut pause = MIN_PAUSE;
+    let min_pause = if job.run.control.is_exploration() {
+        MIN_EXPLORATION_PAUSE
+    } else {
+        MIN_PAUSE
+    };
+    let mut pause = min_pause;
     loop {
         let (request, is_measuring) = (
             monitor.has_request.notified(),
@@ -77,7 +84,7 @@ pub(super) async fn keep_sampling(job: &Job<'_>) {
         // The first reading also sets up the counters, and says nothing about the cost of the others.
         let took = started.elapsed();
         if let Some(before) = quickest.replace(quickest.map_or(took, |it| it.min(took))) {
-            pause = (before.min(took) * PAUSE_FACTOR).clamp(MIN_PAUSE, MAX_PAUSE);
+            pause = (before.min(took) * PAUSE_FACTOR).clamp(min_pause, MAX_PAUSE);
         }
         for (_, done) in requests {
             let _ = done.send(());

@@ -23,6 +23,7 @@ use crate::run::members::member::Member;
 
 /// The pause before a service that does not run is looked at again.
 const PAUSE: Duration = Duration::from_millis(250);
+const EXPLORATION_PAUSE: Duration = Duration::from_secs(1);
 /// The time limit for the output that is still unread when the steps have ended.
 const LAST_READ: Duration = Duration::from_secs(30);
 
@@ -75,12 +76,17 @@ impl Reader<'_> {
         self.announce().await;
         let scope = Scope::new(&self.job.run.stop.now);
         Box::pin(restarts::track_kept_policy(self.job, self.member, &scope)).await;
+        let pause = if self.job.run.control.is_exploration() {
+            EXPLORATION_PAUSE
+        } else {
+            PAUSE
+        };
         loop {
             let _ = self.read(true).await;
             if self.member.lives() {
                 let _ = observe_health(self.job, self.member).await;
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(pause).await;
             Box::pin(restarts::follow(self.job, self.member)).await;
         }
     }
