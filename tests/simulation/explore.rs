@@ -72,7 +72,10 @@ fn names(results: &Exploration) -> Vec<&str> {
 /// Returns the reproducer, which must fail with the bug and pass without it.
 #[track_caller]
 fn assert_found(bug: Bug, only: &str, expected: &str) -> String {
-    let mut sim = project(&format!("fail_fast: true, only: {only}"), &[bug]);
+    let mut sim = project(
+        &format!("fail_fast: true, damage_after: 30s, only: {only}"),
+        &[bug],
+    );
     let results = sim.explore(|_| {});
     assert_eq!(
         describe(&results.findings),
@@ -195,7 +198,11 @@ fn failure_that_ends_during_its_confirmation_is_no_damage() {
     let settings = "only: db, budget: 1m, fail_on: damage";
     let results = project(settings, &[SLOW_START, slower]).explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
-    assert!((99.0..102.0).contains(&results.delays[0].seconds));
+    assert!(
+        (99.0..102.0).contains(&results.delays[0].seconds),
+        "{:?}",
+        results.delays
+    );
 
     let settings = format!("{settings}, damage_after: 90s");
     let results = project(&settings, &[SLOW_START, slower]).explore(|_| {});
@@ -204,7 +211,7 @@ fn failure_that_ends_during_its_confirmation_is_no_damage() {
 
 #[test]
 fn hang_is_measured_once_and_a_polling_check_does_not_hang() {
-    let settings = "only: db, budget: 3m, fail_on: damage";
+    let settings = "only: db, budget: 2m, fail_on: damage";
     let results = project(settings, &[("curl lb,", "curl lb || sleep 50,")]).explore(|_| {});
     let [delay] = &results.delays[..] else {
         panic!("{:?}", results.delays);
@@ -212,8 +219,7 @@ fn hang_is_measured_once_and_a_polling_check_does_not_hang() {
     assert_eq!((&*delay.rule, delay.is_lower_bound), ("answers", false));
     assert!((50.0..53.0).contains(&delay.seconds));
 
-    let polls = format!("{}curl lb,", "curl lb || sleep 2; ".repeat(10));
-    let results = project(settings, &[("curl lb,", &polls)]).explore(|_| {});
+    let results = project(settings, &[("curl lb,", "poll lb 12,")]).explore(|_| {});
     assert!(results.experiments[0].seconds > 20.0);
     assert!(results.delays.is_empty(), "{:?}", results.delays);
 }
@@ -292,7 +298,7 @@ fn symptom_that_does_not_repeat_fails_nothing() {
 #[ignore = "slow"]
 fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
     let bug = ("test -e /data/rows", "fail-on 2");
-    let reproducer = assert_found(bug, "db", "recovers recreate db");
+    let reproducer = assert_found(bug, "db", "recovers kill db");
     assert!(
         reproducer.contains("up to 4 times in a row"),
         "{reproducer}"
@@ -321,7 +327,7 @@ fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
         "name: app1, start: 'test-on db /var/rows || service stop',",
     );
     let mut sim = project(
-        "fail_fast: true",
+        "fail_fast: true, rules: {recovers: 3s, returns: 3s}",
         &[
             ("touch /data/rows", "touch /data/rows; touch /var/rows"),
             bug,
@@ -337,7 +343,7 @@ fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
 /// `app` uses two more backends, and runs `command` in its setup.
 fn project_with_backends(command: &str) -> Simulation {
     let settings = "fail_fast: true, only: [db, cache, queue], replicas: {app: [app1, app2]}";
-    let mut sim = project(&format!("{settings}, budget: 4m"), &[]);
+    let mut sim = project(&format!("{settings}, damage_after: 30s, budget: 8m"), &[]);
     sim.edit(
         "- {name: lb}",
         "- {name: lb}\n- {name: cache}\n- {name: queue}",
@@ -496,11 +502,15 @@ fn faults_that_the_driver_lacks_are_listed() {
 
 #[test]
 fn interrupted_confirmation_is_kept_and_resumed() {
-    let mut sim = project("only: db, fail_fast: true", &[OLD_ADDRESS]);
+    let mut sim = project(
+        "only: db, fail_fast: true, damage_after: 30s",
+        &[OLD_ADDRESS],
+    );
+    let whole = sim.explore(|_| {});
     let first = sim.explore(|options| {
         let stop = options.stop.soon.clone();
         tokio::spawn(async move {
-            tokio::time::sleep(Duration::from_secs(60)).await;
+            tokio::time::sleep(Duration::from_secs_f64(whole.seconds - 10.0)).await;
             stop.cancel();
         });
     });
@@ -510,14 +520,10 @@ fn interrupted_confirmation_is_kept_and_resumed() {
     );
     assert_eq!(sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len());
     let second = sim.explore(|it| it.resume = true);
-    assert_eq!(
-        names(&second),
-        ["silent-kill db", "recreate db", "new-address db"]
-    );
-    assert_eq!(
-        (second.findings.len(), sim.calls(&["unplug"]).len()),
-        (1, 0)
-    );
+    assert_eq!(names(&second), names(&first));
+    assert_eq!(second.findings.len(), 1);
+    // The experiments that had passed did not run again.
+    assert!(sim.calls(&["pause"]).is_empty() && names(&second).contains(&"pause db"));
 }
 
 #[test]

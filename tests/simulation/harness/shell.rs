@@ -8,6 +8,7 @@
 //! | `count-on SUITE` | a whole workload for `counter`, whose writes need the service of a member |
 //! | `lose-every N` | lets the machine's service lose each Nth request; 0 ends that |
 //! | `curl SUITE` | asks the service of a member, for at most a second |
+//! | `poll SUITE TIMES` | asks it every two seconds until it answers |
 //! | `service start`, `service stop`, `service loopback` | changes the machine's service |
 //! | `service needs SUITE`, `service tries SUITE` | lets the service ask another one for each request |
 //! | `service proxies TRIES SUITES` | the same for several in turn, whose names it looks up each time |
@@ -186,6 +187,15 @@ impl Shell {
             }
             ["lose-every", nth] => self.with_machine(|it| it.lose_every = nth.parse().unwrap()),
             ["curl", suite] => return self.request_service(suite).await,
+            ["poll", suite, times] => {
+                for _ in 1..times.parse().unwrap() {
+                    if self.request_service(suite).await.is_ok() {
+                        return Ok(String::new());
+                    }
+                    sleep(Duration::from_secs(2)).await;
+                }
+                return self.request_service(suite).await;
+            }
             ["service", "start"] => self.with_machine(|it| it.service = Service::Running),
             ["service", "stop"] => self.with_machine(|it| it.service = Service::Stopped),
             ["service", "loopback"] => self.with_machine(|it| it.service = Service::LoopbackOnly),

@@ -172,23 +172,23 @@ impl Coverage {
             let novelty = if places.is_none() { 2.0 } else { 1.0 };
             for (place, target) in list_places(experiment) {
                 let count = places.and_then(|places| places.get(&place));
-                sum += novelty
-                    * likelihood(*hazard, &target)
-                    * REPEATED.powi(count.copied().unwrap_or(0));
+                let count = count.copied().unwrap_or(0);
+                // A worth above 1 is for the first try of the plain form.
+                let worth = if count == 0 && experiment.form == Form::Plain {
+                    scenario.worth
+                } else {
+                    scenario.worth.min(1.0)
+                };
+                sum += worth * novelty * likelihood(*hazard, &target) * REPEATED.powi(count);
             }
         }
         let form = match experiment.form {
             Form::Plain => 1.0,
-            form if scenario.forms.contains(&form) || experiment.cast.has_group() => VARIED,
+            _ if experiment.cast.has_group() => 1.0,
+            form if scenario.forms.contains(&form) => VARIED,
             _ => SPARE,
         };
-        // The weight of a plain restart is for the first one.
-        let worth = if form == SPARE {
-            scenario.worth.min(1.0)
-        } else {
-            scenario.worth
-        };
-        (worth * form * sum).max(f64::MIN_POSITIVE)
+        (form * sum).max(f64::MIN_POSITIVE)
     }
 }
 

@@ -8,7 +8,7 @@ use crate::explore::experiments::experiment::{Effect, Experiment};
 use crate::explore::experiments::survey::Survey;
 use crate::explore::hash::hash;
 use crate::explore::lab::copy::Observation;
-use crate::explore::lab::output::{Shapes, shape};
+use crate::explore::lab::output::Shapes;
 use crate::explore::lab::template::DIRECTORY;
 use crate::explore::results::{Delay, Evidence, Finding};
 use crate::explore::scenarios::NEW_ADDRESS;
@@ -48,6 +48,11 @@ impl Describer<'_> {
         for moved in self.list_milder_by_evidence(seen) {
             includes.extend(list_included(&moved));
         }
+        let mut errors = seen.output.error_shapes();
+        // All runs have hung.
+        if breach.error.is_none() && errors.len() == 1 {
+            errors.clear();
+        }
         let fault = experiment.scenario.fault;
         let member = self.name_in_accept(experiment);
         Finding {
@@ -84,11 +89,7 @@ impl Describer<'_> {
                     .filter_map(|member| self.survey.service_of(member))
                     .map(|service| service.name.clone())
                     .collect(),
-                errors: breach
-                    .error
-                    .iter()
-                    .map(|error| hash(&shape(error)))
-                    .collect(),
+                errors: errors.into_iter().map(|shape| hash(shape)).collect(),
                 lines: new_lines
                     .last_shapes()
                     .into_iter()

@@ -1,5 +1,6 @@
 //! Decides whether two findings have one cause. docs/explore-design.md has the reasons.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use crate::explore::experiments::experiment::{Effect, Experiment};
@@ -43,11 +44,12 @@ pub(in crate::explore) fn is_predicted(results: &Exploration, experiment: &Exper
         .chain(&results.unconfirmed);
     let mut known =
         all.filter(|finding| finding.severity() == Severity::Damage && !finding.is_about_service());
+    let included = LazyCell::new(|| list_included(experiment));
     known.any(|finding| {
         let evidence = &finding.evidence;
         let has_own_cause =
             experiment.scenario.is_distinct && !evidence.is_distinct && evidence.broken.is_empty();
-        !has_own_cause && list_included(experiment).contains(&evidence.kind)
+        !has_own_cause && included.contains(&evidence.kind)
     })
 }
 
@@ -114,13 +116,16 @@ impl Finding {
             return false;
         }
         let has_same_error = has_crash || !own.errors.is_disjoint(&other.errors);
-        if new.includes(self) {
-            // A check that hangs says nothing against it.
-            return has_same_error || own.errors.is_empty() || other.errors.is_empty();
-        }
-        let both_hang = own.errors.is_empty() && other.errors.is_empty();
         let shared_lines = own.lines.intersection(&other.lines).count();
         let has_same_lines = 2 * shared_lines > own.lines.union(&other.lines).count();
+        if new.includes(self) {
+            // A check that hangs says nothing against it.
+            return has_same_error
+                || has_same_lines
+                || own.errors.is_empty()
+                || other.errors.is_empty();
+        }
+        let both_hang = own.errors.is_empty() && other.errors.is_empty();
         (has_same_error || both_hang)
             && (has_same_lines || !own.hazards.is_disjoint(&other.hazards))
     }

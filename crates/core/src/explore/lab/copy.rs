@@ -306,6 +306,13 @@ impl<'a> Lab<'a> {
 impl Observation {
     fn add_event(&mut self, event: &EventKind) {
         self.trace.add_event(event);
+        if let EventKind::HeartbeatSampled { samples, .. } = event
+            && self.trace.last_phase() >= Phase::Recovery
+        {
+            for error in samples.iter().filter_map(|sample| sample.error.as_ref()) {
+                self.output.add_error(error);
+            }
+        }
         if let EventKind::Printed {
             place,
             stream: Stream::Out | Stream::Err,

@@ -1,6 +1,6 @@
 //! The lines that members print, apart by the time before and since the fault.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 
 use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
@@ -15,6 +15,8 @@ pub(in crate::explore) const WORKSTATION: &str = "workstation";
 const KEPT_LINES: usize = 200;
 const SHOWN_LINES: usize = 4;
 const SHOWN_MEMBERS: usize = 4;
+/// One run is not enough: its two streams end in any order, and a proxy has several ways to fail.
+const KEPT_ERRORS: usize = 30;
 
 /// Lines without the parts that differ between repetitions.
 pub(in crate::explore) type Shapes = HashSet<String>;
@@ -27,6 +29,8 @@ pub(in crate::explore) struct Lines(BTreeMap<String, IndexMap<String, String>>);
 pub(in crate::explore) struct Output {
     pub before_fault: Lines,
     pub since_fault: Lines,
+    /// The last line of each of the last runs of the check that failed.
+    errors: VecDeque<String>,
 }
 
 impl Output {
@@ -47,6 +51,17 @@ impl Output {
             lines.shift_remove_index(0);
         }
         lines.insert(shape, text);
+    }
+
+    pub fn add_error(&mut self, text: &str) {
+        if self.errors.len() == KEPT_ERRORS {
+            self.errors.pop_front();
+        }
+        self.errors.push_back(shape(text));
+    }
+
+    pub fn error_shapes(&self) -> BTreeSet<&String> {
+        self.errors.iter().collect()
     }
 
     /// The lines since the fault that were printed neither before it nor in the `usual` runs.
@@ -97,7 +112,7 @@ impl Lines {
 }
 
 /// Leaves out times, ids and addresses. Three digits may be the status of a request.
-pub(in crate::explore) fn shape(line: &str) -> String {
+fn shape(line: &str) -> String {
     let is_stable = |word: &&str| {
         !word.contains(|letter: char| letter.is_ascii_digit())
             || (word.len() == 3 && word.starts_with(['4', '5']))
