@@ -194,17 +194,18 @@ fn slow_recovery_is_a_delay_with_its_time() {
 
 #[test]
 fn failure_that_ends_during_its_confirmation_is_no_damage() {
-    let slower = ("later 40", "later 100");
-    let settings = "only: db, budget: 1m, fail_on: damage";
+    let slower = ("later 40", "later 10");
+    // The search waits for 7 seconds, and the confirmation for 12.
+    let settings = "only: db, budget: 10s, fail_on: damage, rules: {recovers: 3s}";
     let results = project(settings, &[SLOW_START, slower]).explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
     assert!(
-        (99.0..102.0).contains(&results.delays[0].seconds),
+        (9.0..12.0).contains(&results.delays[0].seconds),
         "{:?}",
         results.delays
     );
 
-    let settings = format!("{settings}, damage_after: 90s");
+    let settings = format!("{settings}, damage_after: 8s");
     let results = project(&settings, &[SLOW_START, slower]).explore(|_| {});
     assert_eq!(results.findings[0].severity(), Severity::Damage);
 }
@@ -303,8 +304,11 @@ fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
         reproducer.contains("up to 4 times in a row"),
         "{reproducer}"
     );
-    let results = project("only: db, rules: {recovers: 2s}", &[bug]).explore(|_| {});
-    assert_eq!(results.findings.len(), 1);
+    let results = project("only: db, budget: 4m, rules: {recovers: 2s}", &[bug]).explore(|_| {});
+    assert_eq!(
+        describe(&results.findings),
+        ["recovers kill db", "recovers silent-kill db"]
+    );
 }
 
 #[test]
@@ -314,7 +318,7 @@ fn symptom_after_a_slow_check_gets_no_harsher_faults() {
         ("command: 'true'", "command: later 9 touch /slow"),
         ("sleep 0.4;", "sleep 0.4; test ! -e /slow || sleep 2.5;"),
     ];
-    let results = project("only: db, budget: 45s", &changes).explore(|_| {});
+    let results = project("only: db, budget: 1m, damage_after: 30s", &changes).explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
 }
 
@@ -366,7 +370,10 @@ fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
     assert_eq!(describe(&results.findings), ["recovers kill queue"]);
     assert!(results.unconfirmed.is_empty());
     let shown_by = Vec::from_iter(results.findings[0].shown_by.keys());
-    assert_eq!(shown_by, ["kill all backends, longer"]);
+    assert_eq!(
+        shown_by,
+        ["kill all backends, longer", "kill queue, longer"]
+    );
 }
 
 #[test]
@@ -382,7 +389,10 @@ fn interrupted_search_keeps_its_simplest_reproducer() {
         });
     });
     assert_eq!(results.cause(), Some(Cause::Interrupted));
-    assert_eq!(describe(&results.findings), ["recovers kill cache db"]);
+    assert_eq!(
+        describe(&results.findings),
+        ["recovers kill cache db queue"]
+    );
     let path = &results.findings[0].reproducer;
     sim.kitchen(&format!("test --file {path}")).exits(10);
 }
@@ -445,7 +455,7 @@ fn accepted_finding_does_not_hide_another() {
 #[test]
 fn rules_can_be_switched_off() {
     let results = project(
-        "budget: 2m, rules: {stops: false, fails_over: false}",
+        "budget: 3m, rules: {stops: false, fails_over: false}",
         &[IGNORES_TERM, NO_FAILOVER],
     )
     .explore(|_| {});

@@ -73,16 +73,17 @@ pub fn describe_trial(trial: &Trial) -> String {
     if let Some(reason) = &trial.undecided {
         return format!("no result: {reason}");
     }
+    let rules: Vec<String> = trial
+        .broken
+        .iter()
+        .map(|rule| format!("`{rule}`"))
+        .collect();
+    let rules = rules.join(" and ");
+    if let Some(seconds) = trial.delay {
+        return format!("a delay of {seconds:.0}s breaks {rules}");
+    }
     match (trial.outage, trial.recovery) {
-        _ if !trial.broken.is_empty() => format!(
-            "breaks {}",
-            trial
-                .broken
-                .iter()
-                .map(|rule| format!("`{rule}`"))
-                .collect::<Vec<_>>()
-                .join(" and ")
-        ),
+        _ if !trial.broken.is_empty() => format!("breaks {rules}"),
         (Some(_), _) if !trial.noticed => "ok".into(),
         (Some(outage), Some(recovery)) => {
             format!("outage {outage:.1}s, recovery {recovery:.1}s")

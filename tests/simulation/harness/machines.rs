@@ -47,6 +47,8 @@ pub struct Machine {
     pub links: Links,
     pub files: Files,
     pub snapshots: BTreeMap<String, Files>,
+    /// Tells it from a later machine of the same name.
+    pub life: Arc<()>,
     /// How often `fail-on` has run.
     pub counter: u32,
     /// Whether `fail-once` has run.
@@ -112,6 +114,7 @@ impl Machines {
                 links: Links::default(),
                 files: Files::new(),
                 snapshots: BTreeMap::new(),
+                life: Arc::default(),
                 counter: 0,
                 has_failed: false,
                 lose_every: 0,

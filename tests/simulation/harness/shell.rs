@@ -24,6 +24,7 @@
 //! its host, and has the processes that it lists as `PID ROLE SOURCE NAME`. A kill within a second of
 //! a request without an answer leaves the file `/interrupted`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::monitor::Ending;
@@ -239,9 +240,16 @@ impl Shell {
 
     fn run_later(&self, seconds: &str, command: &[&str]) {
         let shell = Self::new(&self.machines, &self.instance);
-        let script = format!("sleep {seconds}; {}", command.join(" "));
+        let pause = COMMAND_TIME + Duration::from_secs_f64(seconds.parse().unwrap());
+        let script = command.join(" ");
+        let life = self.with_machine(|machine| Arc::downgrade(&machine.life));
         // It ends with the runtime of the command.
-        tokio::spawn(async move { shell.run_script(&script, &Discard).await });
+        tokio::spawn(async move {
+            sleep(pause).await;
+            if life.strong_count() > 0 {
+                shell.run_script(&script, &Discard).await;
+            }
+        });
     }
 
     fn give_up_later(&self, seconds: &str, suites: &[&str]) {

@@ -127,6 +127,9 @@ pub struct Trial {
     #[serde(default)]
     pub services: Vec<String>,
     pub broken: Vec<String>,
+    /// The longest of its failures, if it broke rules only by delays.
+    #[serde(default)]
+    pub delay: Option<f64>,
     /// Why it has no result.
     pub undecided: Option<String>,
     /// How long the check failed, if it was watched and came back.

@@ -42,7 +42,8 @@ pub struct Link {
 impl TrafficPeriod {
     /// Whether most of it is inside of `period`, if it has `ended` at that time.
     pub(crate) fn is_inside(&self, ended: u64, period: Period) -> bool {
-        (period.began..=period.ended).contains(&self.began.midpoint(ended))
+        let middle = self.began.midpoint(ended);
+        period.began < middle && middle <= period.ended
     }
 }
 

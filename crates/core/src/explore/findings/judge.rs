@@ -6,7 +6,7 @@ use crate::explore::experiments::experiment::Experiment;
 use crate::explore::experiments::script::Phase;
 use crate::explore::experiments::writer::Writer;
 use crate::explore::lab::trace::Trace;
-use crate::explore::results::Trial;
+use crate::explore::results::{Severity, Trial};
 use crate::explore::rules;
 use crate::explore::rules::rule::{Breach, Purpose, Rule};
 
@@ -77,6 +77,9 @@ pub(in crate::explore) fn summarize(
             in_fault + after.first_failure.map_or(0, |first| recovered_at - first)
         });
     let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
+    let breaches = || symptoms.iter().map(|symptom| &symptom.breach);
+    let has_damage = breaches().any(|breach| breach.severity == Severity::Damage);
+    let longest = breaches().map(|breach| breach.lasted).max();
     Trial {
         name: experiment.name(),
         subject: Some(subject.into()),
@@ -88,6 +91,9 @@ pub(in crate::explore) fn summarize(
             .iter()
             .map(|symptom| symptom.rule.word.into())
             .collect(),
+        delay: longest
+            .filter(|_| !has_damage)
+            .map(|time| seconds(time.as_micros() as u64)),
         undecided: trace.find_doubt(),
         outage: outage.map(seconds),
         recovery: after
