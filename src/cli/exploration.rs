@@ -1,13 +1,12 @@
 //! Lets `list`, `destroy` and `gc` see the machines of an exploration. Those belong to a generated kitchen
 //! file, and the project may have no other.
 
+use banquet_core::Environment;
 use banquet_core::config::LoadOptions;
 use banquet_core::explore::{LOCK, PROJECT_FILE, UNFINISHED_FILE};
 use banquet_core::matrix::Selection;
 use banquet_core::plan::Command;
-use banquet_core::state::{Found, Lock, Maker};
-use banquet_core::{Environment, Session};
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_core::state::{Found, Lock, Maker, Project};
 
 use super::args::{Act, Common};
 use super::error::CliError;
@@ -19,7 +18,7 @@ use super::run;
 pub struct Exploration {
     /// The options that select its file.
     pub common: Common,
-    /// Whether it may have machines.
+    /// Whether it runs, or has left machines.
     pub is_unfinished: bool,
     pub is_running: bool,
     /// Whether the project has instances of its own, or a file with errors that the command must report.
@@ -30,29 +29,27 @@ impl Exploration {
     /// Returns `None` if `KITCHEN_YAML` names a file.
     pub fn find(common: &Common) -> Result<Option<Self>, CliError> {
         let files = LoadOptions::new(loaded::working_directory()?, Environment::current());
-        let is_unfinished = files.root.join(UNFINISHED_FILE).exists();
-        if files.project.is_some() || !(is_unfinished || files.root.join(PROJECT_FILE).exists()) {
+        let exists = |file: &&str| files.root.join(file).exists();
+        let file = [UNFINISHED_FILE, PROJECT_FILE].into_iter().find(exists);
+        let Some(file) = file.filter(|_| files.project.is_none()) else {
             return Ok(None);
-        }
+        };
+        let project = Project::new(&files.root, None, &files.environment);
+        let is_running = matches!(Lock::look(&project.kitchen(), LOCK), Ok(Found::Held(_)));
+        let is_unfinished = is_running || has_machines(&project);
         let has_instances = |own: Loaded| !own.session.matrix().instances.is_empty();
         let has_own_file = loaded::has_usual_file(&files.root)
             && Loaded::quietly_for_removal(common).map_or(true, has_instances);
         if has_own_file && !is_unfinished {
             return Ok(None);
         }
-        let file = if is_unfinished {
-            UNFINISHED_FILE
-        } else {
-            PROJECT_FILE
-        };
-        let lock = Lock::look(&files.root.join(".kitchen"), LOCK);
         Ok(Some(Self {
             common: Common {
                 file: Some(file.into()),
                 ..common.clone()
             },
             is_unfinished,
-            is_running: matches!(lock, Ok(Found::Held(_))),
+            is_running,
             has_own_file,
         }))
     }
@@ -74,22 +71,13 @@ impl Exploration {
             common: self.common.clone(),
             ..act.clone()
         };
-        let exit = run::perform(Command::Destroy, &act)?;
-        if exit == Exit::Success {
-            self.forget_if_empty(&Loaded::quietly_for_removal(&self.common)?.session)?;
-        }
-        Ok(exit)
+        run::perform(Command::Destroy, &act)
     }
+}
 
-    /// Removes the file of a killed exploration once it has no machine.
-    pub fn forget_if_empty(&self, session: &Session) -> Result<(), CliError> {
-        let project = session.project();
-        let file = project.root.join(UNFINISHED_FILE);
-        let states = project.state_files()?.into_iter();
-        let mut makers = states.filter_map(|(_, state)| Maker::of(&state.read().ok()?));
-        if !self.is_running && makers.all(|maker| maker.file.as_ref() != Some(&file)) {
-            remove_if_exists(&file)?;
-        }
-        Ok(())
-    }
+fn has_machines(project: &Project) -> bool {
+    let file = project.root.join(UNFINISHED_FILE);
+    let states = project.state_files().unwrap_or_default().into_iter();
+    let mut makers = states.filter_map(|(_, state)| Maker::of(&state.read().ok()?));
+    makers.any(|maker| maker.file.as_ref() == Some(&file))
 }

@@ -31,6 +31,8 @@ use crate::cli::{approval, completion, provenance, run};
 use crate::report::exploration::text;
 use crate::report::{Format, Replay, put};
 
+const AUTO: &str = "auto";
+
 pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
@@ -114,7 +116,7 @@ enum FailOn {
 
 fn concurrency(text: &str) -> Result<Concurrency, &'static str> {
     match text.parse() {
-        _ if text == "auto" => Ok(Concurrency::Auto),
+        _ if text == AUTO => Ok(Concurrency::Auto),
         Ok(ALL) => {
             let processors = std::thread::available_parallelism().map_or(1, usize::from);
             Ok(Concurrency::Fixed(processors))
@@ -144,6 +146,7 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
     run::forget_reports(&pace.reporting);
     let _lock = lock_project()?;
     run::note_attempt(args.partition);
+    let args = &read_separate_auto(args);
     let (stack, tested) = open_stack(args)?;
     let files = run::report_files(&pace, &stack.report, stack.root())?;
     let mut control = Control::default();
@@ -173,6 +176,20 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
     let results = run_and_show(args, &stack, &options, &directory)?;
     write_reports(&files, &directory)?;
     Ok(results.cause().map_or(Exit::Success, Exit::from))
+}
+
+/// In `-c auto`, the second word is the name of a cluster only if the project has such a cluster.
+fn read_separate_auto(args: &Explore) -> Explore {
+    let mut args = args.clone();
+    let names_cluster = |loaded: Loaded| loaded.session.matrix().select(Some(AUTO)).is_ok();
+    if args.concurrency.is_some()
+        && args.cluster.as_deref() == Some(AUTO)
+        && !Loaded::quietly(&args.common).is_ok_and(names_cluster)
+    {
+        args.cluster = None;
+        args.concurrency = Some(Concurrency::Auto);
+    }
+    args
 }
 
 fn lock_project() -> Result<Lock, CliError> {

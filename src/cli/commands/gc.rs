@@ -100,9 +100,6 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
             exit = worse(exit, report_failure(gc, &shown(row), error));
         }
     }
-    if let Some(exploration) = exploration.filter(|_| gc.yes && exit == Exit::Success) {
-        exploration.forget_if_empty(session)?;
-    }
     Ok(exit)
 }
 

@@ -6,7 +6,7 @@ use super::problem::{Problem, Problems};
 
 pub(crate) const FORMAT_KEY: &str = "reproducer_format";
 pub(crate) const FORMAT: u64 = 1;
-/// The file of the running experiment, relative to the project. It exists while an exploration may have machines.
+/// The file of the running experiment, relative to the project. It stays if the exploration is killed.
 pub(crate) const EXPERIMENT_FILE: &str = ".kitchen/explore/kitchen.yml";
 /// The name of the lock that an exploration holds.
 pub(crate) const EXPLORATION_LOCK: &str = "explore";

@@ -8,12 +8,13 @@ use tokio::time::Instant;
 
 use super::experiments::script::Phase;
 use super::experiments::writer::{PORT_WAIT, Writer};
-use super::lab::copy::{FIRST_SETUP, Lab, Observation};
+use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab, Observation};
 use super::lab::output::{Shapes, WORKSTATION};
 use super::rules::list_crashed;
 use super::shared::Shared;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
+use crate::timeline::Observed;
 
 /// The check must pass so often, and for so long.
 const RUNS: u32 = 10;
@@ -107,7 +108,7 @@ async fn start_cluster(
         writer.port_wait = 4 * (PORT_WAIT / 2 + Duration::from_secs(began.elapsed().as_secs()));
     }
     let seen = lab
-        .run("first check", lab.prepare(writer, Some(wait), rest)?)
+        .run(FIRST_CHECK, lab.prepare(writer, Some(wait), rest)?)
         .await?;
     runs.push(require_pass(seen, writer, &runs)?);
     Ok(runs)
@@ -185,9 +186,9 @@ async fn repeat_check(
     let failure = explain_failure(&seen, writer, &[], true);
     let lines = [writer.first_checks(), lines].concat();
     let seen = lab.run_lines(writer, "baseline", &lines).await?;
-    let is_flaky = seen.trace.entries.iter().any(|entry| {
-        matches!(&entry.observed, crate::timeline::Observed::Repetitions(checks) if checks.relapses > 0)
-    });
+    let is_flaky = seen.trace.entries.iter().any(
+        |entry| matches!(&entry.observed, Observed::Repetitions(checks) if checks.relapses > 0),
+    );
     match failure {
         Some(failure) if is_flaky || seen.trace.failure().is_some() => Err(failure),
         _ => Ok(seen),

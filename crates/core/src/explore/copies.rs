@@ -30,6 +30,8 @@ pub(super) struct Copies<'a> {
     capacity: RefCell<Option<Capacity>>,
     /// The copies whose setup has passed with today's ports.
     tried: RefCell<HashSet<usize>>,
+    /// The copies that take no part any more.
+    retired: RefCell<HashSet<usize>>,
 }
 
 impl<'a> Copies<'a> {
@@ -55,6 +57,7 @@ impl<'a> Copies<'a> {
             empty: Reading::take(),
             capacity: None.into(),
             tried: HashSet::from([0]).into(),
+            retired: RefCell::default(),
         }
     }
 
@@ -64,6 +67,7 @@ impl<'a> Copies<'a> {
 
     pub fn may_work(&self, lab: &Lab<'_>) -> bool {
         lab.number < self.allowed.get().min(self.limit.get())
+            && !self.retired.borrow().contains(&lab.number)
     }
 
     pub fn is_untried(&self, lab: &Lab<'_>) -> bool {
@@ -141,7 +145,10 @@ impl<'a> Copies<'a> {
                 // Under other names or beside a twin, a cluster may not work at all.
                 self.shared
                     .note(format!("A copy takes no part: {}", failure.message));
-                self.limit.set(self.limit().min(lab.number));
+                self.retired.borrow_mut().insert(lab.number);
+                if self.tried.borrow().iter().all(|number| *number == 0) {
+                    self.limit.set(self.limit().min(self.allowed.get()));
+                }
                 return lab.destroy().await;
             } else if attempts == ATTEMPTS {
                 return Err(failure);

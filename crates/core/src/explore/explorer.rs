@@ -28,6 +28,8 @@ use crate::event::{Cause, Failure};
 const MAX_UNDECIDED: usize = 3;
 /// If the check fails some time after a fault, its reproducer watches for this long.
 const LATE_AFTERMATH: Duration = Duration::from_secs(30);
+/// The first setup may have taken much longer than later ones, because it has built images.
+const LONGEST_EXPECTED_SETUP: Duration = Duration::from_secs(30);
 
 enum Job {
     Confirm(Box<Suspicion>),
@@ -48,6 +50,7 @@ pub(super) struct Explorer<'a> {
     repeated: RefCell<HashSet<String>>,
     /// The number of copies that have a job, which may lead to new ones.
     busy: Cell<usize>,
+    is_finished: Cell<bool>,
     changed: Notify,
 }
 
@@ -63,6 +66,7 @@ impl<'a> Explorer<'a> {
             foreign: HashSet::new(),
             repeated: RefCell::default(),
             busy: 0.into(),
+            is_finished: false.into(),
             changed: Notify::new(),
         };
         explorer.update_map();
@@ -108,15 +112,16 @@ impl<'a> Explorer<'a> {
     }
 
     async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
-        while !self.shared.ending.is_cancelled() {
+        while !self.shared.ending.is_cancelled() && !self.is_finished.get() {
             let job = self
                 .copies
                 .may_work(lab)
                 .then(|| self.take_job(lab))
                 .flatten();
             let Some(job) = job else {
-                // The first copy takes any job, so it is the last one to end.
-                if self.busy.get() == 0 && (lab.number == 0 || self.is_finished()) {
+                // The first copy always takes part, so no job is left if it finds none.
+                if lab.number == 0 && self.busy.get() == 0 {
+                    self.is_finished.set(true);
                     break;
                 }
                 self.changed.notified().await;
@@ -154,17 +159,13 @@ impl<'a> Explorer<'a> {
         open.find(|experiment| start + experiment.length() < settings.budget())
     }
 
-    fn is_finished(&self) -> bool {
-        !self.register.has_waiting() && self.choose(self.schedule(), Duration::ZERO).is_none()
-    }
-
     fn take_job(&self, lab: &Lab<'_>) -> Option<Job> {
         let schedule = self.schedule();
         let has_first_tries = schedule.has_first_tries;
         let wait = if lab.works() {
             Duration::ZERO
         } else {
-            self.writer.setup_time
+            self.writer.setup_time.min(LONGEST_EXPECTED_SETUP)
         };
         let next = self.choose(schedule, wait);
         // Delays wait until the search for damage has tried everything once.

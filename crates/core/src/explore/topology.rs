@@ -26,6 +26,8 @@ pub(super) struct Topology {
     entrances: Names,
     /// The messages of each member during the checks of the baseline.
     messages: BTreeMap<String, u64>,
+    /// Each member with a port to which anybody has tried to connect.
+    asked_ports: BTreeSet<(String, u16)>,
     /// Whether the check was seen to send data to a member.
     pub is_reached: bool,
     pub finished_jobs: Names,
@@ -71,6 +73,12 @@ impl Topology {
             }
         }
         for entry in &seen.entries {
+            if let Observed::Flow(flow) = &entry.observed
+                && let Some(server) = flow.to.as_ref().and_then(|instance| seen.suite(instance))
+            {
+                self.asked_ports
+                    .extend(flow.port.map(|port| (server.into(), port)));
+            }
             if let Observed::Flow(flow) = &entry.observed
                 && (flow.refused == 0 || flow.attempts > flow.refused)
                 && let [Some(client), Some(server)] =
@@ -153,7 +161,17 @@ impl Topology {
         self.graph.listeners.get(member).into_iter().flatten()
     }
 
-    /// A leader can have more ports than its followers, and any member can have random ones.
+    /// Whether each listens on the ports at which the other one is asked. Idle ports may be random.
+    fn have_same_ports(&self, first: &str, second: &str) -> bool {
+        let covers = |member: &str, other: &str| {
+            let mut asked = self
+                .ports(other)
+                .filter(|port| self.asked_ports.contains(&(other.into(), **port)));
+            asked.all(|port| self.ports(member).any(|own| own == port))
+        };
+        covers(first, second) && covers(second, first)
+    }
+
     fn share_port(&self, first: &str, second: &str) -> bool {
         self.ports(first)
             .any(|port| self.ports(second).any(|other| other == port))
@@ -216,8 +234,7 @@ impl Topology {
             return true;
         }
         let has_same_program = Self::has_same_program(stack, first, second);
-        let are_clients = self.ports(a).chain(self.ports(b)).next().is_none();
-        if !are_clients && !self.share_port(a, b) {
+        if !self.have_same_ports(a, b) {
             return false;
         }
         let [of_a, of_b] = [a, b].map(|it| {

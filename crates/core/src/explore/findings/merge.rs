@@ -95,6 +95,9 @@ impl Finding {
         if !self.is_near(new) || self.severity() < new.severity() {
             return false;
         }
+        if self.reproducer == new.reproducer {
+            return true;
+        }
         let own = &self.evidence;
         let other = &new.evidence;
         // Release d0ead41d stored no evidence.
@@ -146,7 +149,7 @@ mod tests {
     /// Damage by `fault` of db, whose check fails with `error`.
     fn finding(fault: &str, milder: &[&str], error: u32, lines: &[u32]) -> Finding {
         from_value(json!({
-            "rule": "recovers", "severity": "damage", "members": ["db"], "fault": fault, "reproducer": "",
+            "rule": "recovers", "severity": "damage", "members": ["db"], "fault": fault, "reproducer": fault,
             "confirmed": true, "message": "", "hint": "", "logs": [], "accept": "", "shown_by": {}, "causes": ["db"],
             "evidence": {
                 "kind": fault, "includes": ([&[fault], milder].concat()), "hazards": [fault],

@@ -109,8 +109,10 @@ impl<'a> Register<'a> {
         if self.merge_into_known(finding) {
             return Ok(());
         }
-        let lines = self.write_test(&suspicion, &Rounds::once(experiment));
-        self.store_reproducer(finding, &lines)?;
+        if !self.has_known_file(finding) {
+            let lines = self.write_test(&suspicion, &Rounds::once(experiment));
+            self.store_reproducer(finding, &lines)?;
+        }
         let mut results = self.shared.results.borrow_mut();
         // In a group, the guilty service may be another than the accepted one.
         if self.shared.stack.accepts(finding) && !experiment.cast.has_group() {
@@ -175,10 +177,6 @@ impl<'a> Register<'a> {
         Some(suspicion)
     }
 
-    pub fn has_waiting(&self) -> bool {
-        !self.waiting.borrow().is_empty()
-    }
-
     /// Gives a suspicion from [`Self::take_next`] to another copy.
     pub fn give_back(&self, suspicion: Suspicion) {
         self.end_confirmation(&suspicion);
@@ -220,11 +218,18 @@ impl<'a> Register<'a> {
         results
             .unconfirmed
             .retain(|other| other.reproducer != finding.reproducer);
-        let mut known = results.findings.iter().chain(&results.accepted);
-        if known.all(|other| other.reproducer != finding.reproducer) {
+        drop(results);
+        if !self.has_known_file(finding) {
             // A leftover file does no harm.
             let _ = remove_if_exists(&self.shared.stack.root().join(&finding.reproducer));
         }
+    }
+
+    /// Whether its reproducer has the name of a known finding's.
+    fn has_known_file(&self, finding: &Finding) -> bool {
+        let results = self.shared.results.borrow();
+        let mut known = results.findings.iter().chain(&results.accepted);
+        known.any(|other| other.reproducer == finding.reproducer)
     }
 
     pub fn add_confirmed(

@@ -1,6 +1,7 @@
 //! One copy of the cluster, on which scripts run as ordinary tests.
 
 use std::cell::{Cell, RefCell};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +21,9 @@ use crate::explore::stack::plan_only_cluster;
 use crate::plan::{Command, Item, Plan};
 use crate::run::{self, RunHandle};
 
-/// The name of the first run.
+/// The names of the first runs, whose warnings are shown.
 pub(in crate::explore) const FIRST_SETUP: &str = "setup";
+pub(in crate::explore) const FIRST_CHECK: &str = "first check";
 /// The names of further copies end with this and their number.
 pub(in crate::explore) const COPY_SUFFIX: &str = "-x";
 /// A long run says this often what it is doing.
@@ -45,6 +47,8 @@ pub(in crate::explore) struct Lab<'a> {
     pub condition: Cell<Condition>,
     /// The experiments that its machines have been through.
     pub history: RefCell<Vec<Experiment>>,
+    /// Those that were shown. Each run repeats most of them.
+    warnings: RefCell<HashSet<String>>,
 }
 
 /// One run.
@@ -77,6 +81,7 @@ impl<'a> Lab<'a> {
             number,
             condition: Condition::Absent.into(),
             history: RefCell::default(),
+            warnings: RefCell::default(),
         }
     }
 
@@ -293,8 +298,11 @@ impl<'a> Lab<'a> {
             }
             // Its advice is for a step that the user has written.
             EventKind::Warned { .. } if trace.last_phase() == Phase::Ports => {}
-            // Later runs would repeat them.
-            EventKind::Warned { message, .. } if name == FIRST_SETUP => self.shared.note(message),
+            EventKind::Warned { message, .. } if [FIRST_SETUP, FIRST_CHECK].contains(&name) => {
+                if self.warnings.borrow_mut().insert(message.clone()) {
+                    self.shared.note(message);
+                }
+            }
             EventKind::Warned { message, .. } if activity.step.is_empty() => {
                 activity.step.clone_from(message);
             }

@@ -16,7 +16,7 @@ use crate::{Session, SessionOptions};
 
 /// The directory of the reproducers, relative to the project.
 pub(in crate::explore) const DIRECTORY: &str = ".kitchen/explore";
-/// The kitchen file of an exploration that may have machines. It is still there after a crash.
+/// The kitchen file of the running experiment. It is still there after a crash.
 pub const UNFINISHED_FILE: &str = EXPERIMENT_FILE;
 /// The same file without steps, for a Compose project. It stays, so that `gc` finds the images.
 pub const PROJECT_FILE: &str = ".kitchen/explore/project.yml";

@@ -13,7 +13,6 @@ use std::os::unix::fs::FileExt;
 
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
-use rustix::net::{SocketType, sockopt};
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
 use crate::os::ports::Redirections;
@@ -149,27 +148,54 @@ fn supervise(listener: &OwnedFd, redirections: &Redirections) {
     }
 }
 
-/// Returns `None` if the call is not redirected.
+/// Returns `None` if the kernel is to make the call.
 fn connect_elsewhere(
     call: &libc::seccomp_notif,
     redirections: &Redirections,
 ) -> Option<Result<(), Errno>> {
     let [descriptor, pointer, length, ..] = call.data.args;
+    let descriptor = descriptor as i32;
     let wanted = read_address(call.pid, pointer, length as u32)?;
     let port = redirections.find(wanted)?;
-    let process = pidfd_open(find_process(call.pid)?, PidfdFlags::empty()).ok()?;
-    let socket = pidfd_getfd(process, descriptor as i32, PidfdGetfdFlags::empty()).ok()?;
-    if sockopt::socket_type(&socket).ok()? != SocketType::STREAM {
+    if !is_tcp(call.pid, descriptor) {
         return None;
     }
-    let address = match wanted {
+    let host = match wanted {
         SocketAddr::V4(_) => IpAddr::from(Ipv4Addr::LOCALHOST),
         SocketAddr::V6(_) => Ipv4Addr::LOCALHOST.to_ipv6_mapped().into(),
     };
-    Some(rustix::net::connect(
-        socket,
-        &SocketAddr::new(address, port),
-    ))
+    let address = SocketAddr::new(host, port);
+    if let Some(socket) = borrow_socket(call.pid, descriptor) {
+        return Some(rustix::net::connect(socket, &address));
+    }
+    // A container without SYS_PTRACE cannot borrow it. The program then sees the changed address.
+    write_address(call.pid, pointer, address)
+        .err()
+        .map(|_| Err(Errno::CONNREFUSED))
+}
+
+fn is_tcp(thread: u32, descriptor: i32) -> bool {
+    let mut protocol = [0; 32];
+    let path = format!("/proc/{thread}/fd/{descriptor}");
+    let length = rustix::fs::getxattr(path, "system.sockprotoname", &mut protocol);
+    length.is_ok() && (protocol.starts_with(b"TCP") || protocol.starts_with(b"MPTCP"))
+}
+
+fn borrow_socket(thread: u32, descriptor: i32) -> Option<OwnedFd> {
+    let process = pidfd_open(find_process(thread)?, PidfdFlags::empty()).ok()?;
+    pidfd_getfd(process, descriptor, PidfdGetfdFlags::empty()).ok()
+}
+
+/// Replaces the host and the port of the address that [`read_address`] has read.
+fn write_address(thread: u32, pointer: u64, address: SocketAddr) -> io::Result<()> {
+    let memory = File::options()
+        .write(true)
+        .open(format!("/proc/{thread}/mem"))?;
+    memory.write_all_at(&address.port().to_be_bytes(), pointer + 2)?;
+    match address.ip() {
+        IpAddr::V4(host) => memory.write_all_at(&host.octets(), pointer + 4),
+        IpAddr::V6(host) => memory.write_all_at(&host.octets(), pointer + 8),
+    }
 }
 
 /// Reads a `sockaddr_in` or `sockaddr_in6` from the memory of a thread.
@@ -209,6 +235,23 @@ mod tests {
         address
     }
 
+    #[test]
+    fn written_address_is_read_back() {
+        for (family, address) in [
+            (libc::AF_INET, "127.0.0.1:4711"),
+            (libc::AF_INET6, "[::ffff:127.0.0.1]:4711"),
+        ] {
+            let mut bytes = vec![0_u8; 28];
+            bytes[..2].copy_from_slice(&(family as u16).to_ne_bytes());
+            let pointer = bytes.as_mut_ptr().expose_provenance() as u64;
+            let address = address.parse().unwrap();
+            write_address(std::process::id(), pointer, address).unwrap();
+            assert_eq!(read_address(std::process::id(), pointer, 28), Some(address));
+        }
+    }
+
+    // A machine that can run sandboxes has a kernel with the listener of seccomp.
+    #[banquet_test_kit::ignore_without("sandbox")]
     #[test]
     fn only_the_listed_port_leads_elsewhere() {
         let original = serve("original ");
