@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use banquet_core::explore::{Delay, Exploration};
 use banquet_core::plan::and_more;
 
-pub const TITLES: [&str; 4] = ["rule", "lost", "longest", "experiment"];
+pub const TITLES: [&str; 4] = ["rule", "service", "longest", "experiment"];
 pub const LEGEND: &str =
     "These failures ended by themselves. With `--fail-on damage`, they fail nothing.";
 

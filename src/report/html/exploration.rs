@@ -135,9 +135,9 @@ impl Page<'_> {
                     thead { tr { @for title in delays::TITLES { th scope="col" { (title) } } } }
                     tbody {
                         @for row in delays::list_rows(self.results) {
-                            @let [rule, lost, longest, experiment] = row.cells();
+                            @let [rule, service, longest, experiment] = row.cells();
                             tr {
-                                td { (Text(&rule)) } td { (Text(&lost)) } td { (longest) }
+                                td { (Text(&rule)) } td { (Text(&service)) } td { (longest) }
                                 td { a href=[link(&row.longest.experiment)] { (Text(&experiment)) } }
                             }
                         }

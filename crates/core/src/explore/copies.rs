@@ -149,7 +149,6 @@ impl<'a> Copies<'a> {
                 if self.tried.borrow().iter().all(|number| *number == 0) {
                     self.limit.set(self.limit().min(self.allowed.get()));
                 }
-                return lab.destroy().await;
             } else if attempts == ATTEMPTS {
                 return Err(failure);
             } else {
@@ -189,7 +188,9 @@ impl<'a> Copies<'a> {
     pub fn advise_on_budget(&self, count: usize, least_time: Duration) {
         let stack = self.shared.stack;
         let needed = least_time / self.limit() as u32;
-        if needed <= stack.settings.budget() {
+        // The number of copies is not known yet if it follows the load.
+        let is_unknown = self.capacity.borrow().is_some() && self.limit() > 1;
+        if is_unknown || needed <= stack.settings.budget() {
             return;
         }
         let could_copy = stack.settings.concurrency() != Concurrency::Auto

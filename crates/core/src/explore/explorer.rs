@@ -17,7 +17,7 @@ use super::findings::confirmation::confirm;
 use super::findings::judge::{Symptom, find_symptoms, summarize};
 use super::findings::register::{Register, Suspicion};
 use super::hash::hash;
-use super::lab::copy::{Lab, Observation};
+use super::lab::copy::{Condition, Lab, Observation};
 use super::results::Severity;
 use super::rules::rule::Purpose;
 use super::shared::{Shared, Update};
@@ -113,6 +113,11 @@ impl<'a> Explorer<'a> {
 
     async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
         while !self.shared.ending.is_cancelled() && !self.is_finished.get() {
+            // Its health checks and servers would go on loading the workstation.
+            if !self.copies.may_work(lab) && lab.condition.get() != Condition::Absent {
+                lab.destroy().await?;
+                continue;
+            }
             let job = self
                 .copies
                 .may_work(lab)

@@ -177,10 +177,14 @@ fn add_places(node: &Node, config: &Config, places: &mut BTreeMap<String, Place>
 }
 
 fn read_concurrency(fields: &mut Fields<'_, '_>) -> Option<Concurrency> {
-    if fields.take("concurrency")?.as_str() == Some("auto") {
-        return Some(Concurrency::Auto);
+    let node = fields.take("concurrency")?;
+    match node.as_str() {
+        Some("auto") => Some(Concurrency::Auto),
+        Some(text) if text.parse::<usize>().is_err() => {
+            fields.wrong("concurrency", node, "a number or `auto`")
+        }
+        _ => fields.number("concurrency").map(Concurrency::Fixed),
     }
-    fields.number("concurrency").map(Concurrency::Fixed)
 }
 
 fn read_rules(mut fields: Fields<'_, '_>) -> Vec<(&'static str, Option<Duration>)> {

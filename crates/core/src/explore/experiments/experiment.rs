@@ -145,6 +145,8 @@ pub(in crate::explore) struct Experiment {
     pub scenario: &'static Scenario,
     pub form: Form,
     pub cast: Cast,
+    /// Whether it is the `group` of its scenario, which can have a single service.
+    pub is_for_all: bool,
     /// The fault lasts at least this long, because of a measured start or a request that hung.
     pub least_length: Duration,
     /// Whether the check runs during the fault.
@@ -161,6 +163,7 @@ impl Experiment {
             scenario,
             form,
             cast,
+            is_for_all: false,
             least_length: Duration::ZERO,
             has_requests: form != Form::Idle,
             least_aftermath: Duration::ZERO,

@@ -112,6 +112,12 @@ fn list_experiments(stack: &Stack, results: &Exploration) -> Vec<Experiment> {
     let survey = survey(stack, results);
     let mut list = Vec::new();
     for scenario in scenarios::ALL {
+        if let Some((cast, form)) = (scenario.group)(&survey) {
+            list.push(Experiment {
+                is_for_all: true,
+                ..Experiment::new(scenario, form, cast)
+            });
+        }
         let casts = (scenario.casts)(&survey);
         let forms = scenario.forms.iter().chain(scenario.spare_forms);
         for form in [&Form::Plain].into_iter().chain(forms) {
@@ -120,8 +126,6 @@ fn list_experiments(stack: &Stack, results: &Exploration) -> Vec<Experiment> {
                 .filter(|cast| *form != Form::Longer || cast.target.extent == Extent::Service);
             list.extend(fitting.map(|cast| Experiment::new(scenario, *form, cast.clone())));
         }
-        let group = (scenario.group)(&survey);
-        list.extend(group.map(|(cast, form)| Experiment::new(scenario, form, cast)));
     }
     // A group with one service, or a pair of two clients, can give an experiment again.
     let mut names = HashSet::new();
@@ -184,7 +188,7 @@ impl Coverage {
         }
         let form = match experiment.form {
             Form::Plain => 1.0,
-            _ if experiment.cast.has_group() => 1.0,
+            _ if experiment.is_for_all => 1.0,
             form if scenario.forms.contains(&form) => VARIED,
             _ => SPARE,
         };

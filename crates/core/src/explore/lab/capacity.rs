@@ -10,9 +10,11 @@ const MAX_COPIES: usize = 12;
 pub(in crate::explore) const SAMPLE_TIME: Duration = Duration::from_secs(4);
 /// A copy is added if the processors would then be busy for at most this share of the time.
 const TARGET_LOAD: f64 = 0.9;
-/// A copy pauses after so many samples in a row with this load. Slow services would break rules.
+/// A copy is removed after so many samples in a row with this load. Slow services would break rules.
 const OVERLOAD: f64 = 0.97;
-const OVERLOADED_SAMPLES: u32 = 4;
+const OVERLOADED_SAMPLES: u32 = 5;
+/// A new copy costs a setup, so none is added for this time after an overload.
+const CALMING_TIME: Duration = Duration::from_secs(60);
 /// The memory of a copy counts as at least this many bytes.
 const LEAST_COPY_MEMORY: u64 = 128 << 20;
 const RESERVED_MEMORY: u64 = 512 << 20;
@@ -81,7 +83,7 @@ impl Capacity {
         }
     }
 
-    /// Adds or pauses at most one copy.
+    /// Adds or removes at most one copy.
     pub fn update(&mut self, reading: Reading) {
         let busy = reading.busy_ticks.saturating_sub(self.last.busy_ticks);
         let all = reading.all_ticks.saturating_sub(self.last.all_ticks);
@@ -95,7 +97,7 @@ impl Capacity {
         if self.overloaded_samples >= OVERLOADED_SAMPLES {
             self.copies = self.copies.saturating_sub(1).max(1);
             self.overloaded_samples = 0;
-            self.calm_at = Instant::now() + SAMPLE_TIME * OVERLOADED_SAMPLES;
+            self.calm_at = Instant::now() + CALMING_TIME;
             return;
         }
         // Other programs may cause the load, so this can overestimate the next copy.
@@ -146,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn lasting_overload_pauses_a_copy() {
+    fn lasting_overload_removes_a_copy() {
         let mut reading =
             Reading::parse("cpu  1 0 1 8 0 0 0 0 0 0", "MemAvailable: 99000000 kB").unwrap();
         let mut capacity = Capacity::new(reading, reading);

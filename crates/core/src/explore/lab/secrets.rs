@@ -17,7 +17,8 @@ pub(super) struct HiddenValue {
     variable: String,
     /// The path and content of the private file, if the variable is not the user's.
     pub file: Option<(String, String)>,
-    needs_escapes: bool,
+    /// Whether it is a whole command, in which the secret could not be found.
+    is_command: bool,
 }
 
 impl HiddenValue {
@@ -28,9 +29,14 @@ impl HiddenValue {
     /// A comment for the reproducer.
     pub fn explain(&self) -> String {
         let variable = &self.variable;
+        let subject = if self.is_command {
+            "a whole command, which has a secret,"
+        } else {
+            "a secret"
+        };
         match &self.file {
             Some((path, _)) => {
-                format!("It needs a secret in the variable {variable}, or else in {path}.")
+                format!("It needs {subject} in the variable {variable}, or else in {path}.")
             }
             None => format!("It needs the variable {variable}."),
         }
@@ -42,12 +48,8 @@ impl HiddenValue {
             Some((path, _)) => format!("(ENV[{variable}] || File.read({}))", json!(path)),
             None => format!("ENV.fetch({variable})"),
         };
-        if self.needs_escapes {
-            // YAML has Ruby's escapes, except the one for `#`.
-            format!("<%= {source}.inspect[1..-2].gsub('\\#', '#') %>")
-        } else {
-            format!("<%= {source} %>")
-        }
+        // The value stands between double quotes. YAML has Ruby's escapes, except the one for `#`.
+        format!("<%= {source}.inspect[1..-2].gsub('\\#', '#') %>")
     }
 }
 
@@ -69,18 +71,19 @@ pub(super) fn find_secrets(
     let mut values = found.into_values();
     values.extend(config.secrets().into_values());
     values.retain(|value| value.len() >= LEAST_LENGTH);
-    values.retain(|value| commands.iter().any(|command| command.contains(value)));
     values.sort_by_key(|value| (std::cmp::Reverse(value.len()), value.clone()));
     values.dedup();
-    // The run may know a secret from a file, or in an encoded form.
-    for command in commands {
+    // The run may know a secret from a file, or in a quoted or encoded form.
+    let has_other_secret = |command: &&str| {
         let rest = values
             .iter()
             .fold(command.to_string(), |text, value| text.replace(value, " "));
-        if session.secrets().mask(&rest) != rest {
-            values.insert(0, command.to_string());
-        }
-    }
+        session.secrets().mask(&rest) != rest
+    };
+    let (hidden, shown): (Vec<&str>, Vec<&str>) =
+        commands.iter().copied().partition(has_other_secret);
+    values.retain(|value| shown.iter().any(|command| command.contains(value)));
+    values.splice(..0, hidden.into_iter().map(String::from));
     let mut count = 0;
     let hide = |value: String| {
         let own = variables.iter().find(|(_, known)| *known == value);
@@ -88,7 +91,7 @@ pub(super) fn find_secrets(
         let quoted = escape(&value);
         HiddenValue {
             variable: own.map_or(format!("KITCHEN_SECRET_{count}"), |(name, _)| name.clone()),
-            needs_escapes: quoted != value,
+            is_command: commands.contains(&value.as_str()),
             file: own
                 .is_none()
                 .then(|| (format!("{stem}.secret-{count}"), value)),

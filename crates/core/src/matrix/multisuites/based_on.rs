@@ -19,8 +19,7 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
         fields.number("after"),
         fields.take("steps").and_then(Node::as_list),
     );
-    let setup = fields.take("setup").and_then(Node::as_list);
-    let setup = setup.map(|names| names.iter().filter_map(Node::as_str).collect());
+    let setup = fields.texts("setup");
     fields.take("compose");
     fields.finish("`based_on`");
     if problems
@@ -61,7 +60,7 @@ fn select(
     matrix: &mut Matrix,
     names: [Option<String>; 3],
     after: Option<usize>,
-    setup: Option<Vec<&str>>,
+    setup: Option<Vec<String>>,
     steps: Option<&[Node]>,
 ) -> Result<(), String> {
     let ([Some(file), Some(multisuite), Some(platform)], Some(steps)) = (names, steps) else {
@@ -87,7 +86,7 @@ fn select(
         (_, Some(required)) => {
             let present = list_setup(&cluster.steps[..own]);
             let mut remaining = present.iter();
-            let is_missing = |name: &&&str| !remaining.any(|step| step == **name);
+            let is_missing = |name: &&String| !remaining.any(|step| step == *name);
             if let Some(name) = required.iter().find(is_missing) {
                 return Err(format!(
                     "{file} has changed: the step `{name}` no longer runs in this order before the first fault. \
