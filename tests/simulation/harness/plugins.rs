@@ -120,7 +120,7 @@ impl Driver for Machines {
         if self.status(cx, state).await? == Status::Absent {
             self.change(cx, "create", reset_machine).await;
             self.with(&cx.identity.instance, |machine| {
-                machine.life = Default::default()
+                machine.life = Default::default();
             });
         }
         Ok(())

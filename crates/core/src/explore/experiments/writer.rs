@@ -68,7 +68,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Each line that the cluster has a use for, with its step.
-    pub fn to_values<'l>(
+    pub fn render_steps<'l>(
         &self,
         lines: impl IntoIterator<Item = &'l Line>,
     ) -> Vec<(&'l Line, Value)> {
@@ -194,7 +194,7 @@ impl<'a> Writer<'a> {
         };
         let mut lines = vec![Line::new(Phase::Health, "", health)];
         let script = self.write_script(experiment, |_| Some(Purpose::Search));
-        lines.extend(self.to_lines(experiment, script));
+        lines.extend(self.arrange(experiment, script));
         lines
     }
 
@@ -247,7 +247,7 @@ impl<'a> Writer<'a> {
                 let probe = Step::Probe(self.probe_before(experiment));
                 own.push(Line::new(Phase::Health, comment, probe));
             }
-            own.extend(self.to_lines(experiment, self.write_script(experiment, purpose)));
+            own.extend(self.arrange(experiment, self.write_script(experiment, purpose)));
             lines.extend(own.into_iter().map(|line| Line { round, ..line }));
         }
         lines
@@ -306,7 +306,7 @@ impl<'a> Writer<'a> {
         script
     }
 
-    fn to_lines(&self, experiment: &Experiment, script: Script) -> Vec<Line> {
+    fn arrange(&self, experiment: &Experiment, script: Script) -> Vec<Line> {
         let faults = script.faults.into_iter();
         let mut lines: Vec<Line> = faults
             .map(|step| Line::new(Phase::Fault, "", step))

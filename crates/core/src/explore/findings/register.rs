@@ -312,7 +312,7 @@ impl<'a> Register<'a> {
             finding.message, finding.hint
         );
         let setup = self.writer.setup();
-        let steps = self.writer.to_values(setup.iter().chain(lines));
+        let steps = self.writer.render_steps(setup.iter().chain(lines));
         let stack = self.shared.stack;
         stack
             .template

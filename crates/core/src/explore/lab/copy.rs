@@ -97,9 +97,9 @@ impl<'a> Lab<'a> {
         lines: &[Line],
     ) -> Result<Prepared, Failure> {
         let stack = self.shared.stack;
-        let mut steps = writer.to_values(done.unwrap_or_default());
+        let mut steps = writer.render_steps(done.unwrap_or_default());
         let first_step = stack.template.inherited + steps.len() + 1;
-        steps.extend(writer.to_values(lines));
+        steps.extend(writer.render_steps(lines));
         // The engine could publish its ports for only one copy.
         let publishes = !(self.shared.has_private_ports.get() && stack.has_engine_ports());
         let session = stack.template.open(&steps, publishes).map_err(|error| {
@@ -280,6 +280,12 @@ impl<'a> Lab<'a> {
         seen
     }
 
+    fn warn_once(&self, message: &str) {
+        if self.warnings.borrow_mut().insert(message.into()) {
+            self.shared.note(message);
+        }
+    }
+
     fn follow(&self, event: &EventKind, trace: &Trace, activity: &mut Activity, name: &str) {
         match event {
             EventKind::StepStarted { title, place, .. } if place.step.len() == 1 => {
@@ -299,9 +305,7 @@ impl<'a> Lab<'a> {
             // Its advice is for a step that the user has written.
             EventKind::Warned { .. } if trace.last_phase() == Phase::Ports => {}
             EventKind::Warned { message, .. } if [FIRST_SETUP, FIRST_CHECK].contains(&name) => {
-                if self.warnings.borrow_mut().insert(message.clone()) {
-                    self.shared.note(message);
-                }
+                self.warn_once(message);
             }
             EventKind::Warned { message, .. } if activity.step.is_empty() => {
                 activity.step.clone_from(message);
