@@ -195,6 +195,15 @@ fn slow_recovery_is_a_delay_with_its_time() {
 }
 
 #[test]
+fn allowed_delay_cannot_be_resumed_as_a_failure() {
+    let mut sim = project("only: db, budget: 1m, fail_on: damage", &[SLOW_START]);
+    assert_eq!(sim.explore(|_| {}).cause(), None);
+    sim.edit("budget: 1m, fail_on: damage", "budget: 1s");
+    let refusal = sim.try_explore(|options| options.resume = true);
+    assert!(refusal.unwrap_err().message.contains("--fail-on damage"));
+}
+
+#[test]
 fn failure_that_ends_during_its_confirmation_is_no_damage() {
     let slower = ("later 40", "later 10");
     // The search waits for 7 seconds, and the confirmation for 12.

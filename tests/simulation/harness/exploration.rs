@@ -1,6 +1,7 @@
 //! Runs an exploration in paused time.
 
 use banquet_core::config::Problems;
+use banquet_core::event::Failure;
 use banquet_core::explore::{Exploration, Options, Settings, Stack, explore};
 use banquet_core::record::Keep;
 use banquet_core::state::unique_id;
@@ -11,7 +12,10 @@ use banquet_sdk_tools::cleanup;
 use super::command::DEADLINE;
 
 #[tokio::main(flavor = "current_thread", start_paused = true)]
-pub async fn run(project: SessionOptions, change: impl FnOnce(&mut Options)) -> Exploration {
+pub async fn run(
+    project: SessionOptions,
+    change: impl FnOnce(&mut Options),
+) -> Result<Exploration, Failure> {
     let (session, mut problems) = (Session::open(project.clone()).unwrap(), Problems::default());
     let settings = Settings::read(session.configuration(), &mut problems);
     problems.finish(true).unwrap();
@@ -40,5 +44,5 @@ pub async fn run(project: SessionOptions, change: impl FnOnce(&mut Options)) -> 
     };
     change(&mut options);
     let work = cleanup::complete(Box::pin(explore(&stack, &options, &|_| {})));
-    tokio::time::timeout(DEADLINE, work).await.unwrap().unwrap()
+    tokio::time::timeout(DEADLINE, work).await.unwrap()
 }

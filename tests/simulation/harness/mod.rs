@@ -14,6 +14,7 @@ mod shell;
 
 use std::fmt;
 
+use banquet_core::event::Failure;
 use banquet_core::explore::{Exploration, Options};
 use banquet_core::record::Runs;
 use banquet_test_kit::{Directory, Ran};
@@ -116,6 +117,14 @@ impl Simulation {
 
     /// Explores the first cluster with the settings of the file, and the options that `change` sets.
     pub fn explore(&mut self, change: impl FnOnce(&mut Options)) -> Exploration {
+        self.try_explore(change).unwrap()
+    }
+
+    /// Like `explore`, but returns the reason if the exploration cannot begin.
+    pub fn try_explore(
+        &mut self,
+        change: impl FnOnce(&mut Options),
+    ) -> Result<Exploration, Failure> {
         let (directory, machines) = self.project.as_ref().expect("a project");
         directory.write(JOURNAL, "");
         let results = exploration::run(

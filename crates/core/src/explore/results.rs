@@ -24,6 +24,9 @@ pub struct Exploration {
     /// Each failure that ended by itself, also if it is a finding.
     #[serde(default)]
     pub delays: Vec<Delay>,
+    /// Whether only damage fails it. Its delays are then not confirmed.
+    #[serde(default)]
+    pub(super) allows_delays: bool,
     /// The number of copies that took part.
     #[serde(default)]
     pub copies: usize,

@@ -15,6 +15,7 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
     let cluster = stack.cluster.name.clone();
     let described = describe_settings(stack, options.part);
     let settings = format!("{:08x}", hash(&stack.session.secrets().mask(&described)));
+    let allows_delays = stack.settings.least_severity() == Severity::Damage;
     let mut results = Exploration::default();
     if options.resume {
         let refuse = |message: String| {
@@ -30,6 +31,12 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
             Ok(None) => return Err(refuse("there is no exploration to resume".into())),
             Err(error) => return Err(refuse(format!("read {LAST_FILE}: {error}"))),
         };
+        // The budget could end before these delays are confirmed, and the run would pass.
+        if results.allows_delays && !allows_delays && !results.delays.is_empty() {
+            return Err(refuse(
+                "the last exploration let its delays pass, so it needs `--fail-on damage`".into(),
+            ));
+        }
         prepare_resumption(&mut results, stack);
     } else {
         // This exploration would replace the file.
@@ -42,6 +49,7 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
         settings,
         error: None,
         copies: 1,
+        allows_delays,
         ..results
     })
 }
