@@ -64,7 +64,7 @@ pub struct Finding {
     /// Whether the reproducer has failed on new machines. It does not run for an accepted finding.
     pub confirmed: bool,
     pub message: String,
-    /// What else was measured. It can be empty.
+    /// Further measurements, as text. It can be empty.
     pub hint: String,
     pub logs: Vec<String>,
     /// The item of `accept` that matches it.

@@ -54,7 +54,7 @@ impl Form {
     }
 }
 
-/// What a scenario does to its targets. It decides which rules apply, and which findings can have one cause.
+/// The effect of a scenario on its targets. It decides which rules apply, and which findings can have one cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::explore) enum Effect {
     SwitchesOff,

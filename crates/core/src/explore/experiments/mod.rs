@@ -1,4 +1,4 @@
-//! What an experiment is, and which one runs next.
+//! Defines experiments, and chooses the next one.
 //!
 //! A `survey` of the map gives the `target`s of the scenarios. An `experiment` is a scenario on its targets,
 //! and `schedule` orders them. The `writer` puts the `step`s of a scenario and of the rules into one `script`.

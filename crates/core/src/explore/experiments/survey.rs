@@ -74,7 +74,7 @@ impl Survey {
         casts
     }
 
-    /// As [`Self::members`], without a target that is the whole cluster.
+    /// The result of [`Self::members`], except a target that is the whole cluster.
     pub fn members_with_peers(&self) -> Vec<Cast> {
         let mut casts = self.members();
         casts.retain(|cast| self.services.len() > 1 || cast.target.extent != Extent::Service);

@@ -273,7 +273,7 @@ impl Confirmation<'_> {
         Ok(None)
     }
 
-    /// What is known of the milder forms of a confirmed experiment.
+    /// The known results of the milder forms of a confirmed experiment.
     fn describe_milder(&self, experiment: &Experiment, symptom: &Symptom) -> String {
         let results = self.register.shared.results.borrow();
         let milder = experiment

@@ -17,7 +17,7 @@ use crate::explore::stack::Stack;
 /// A file name must stay below the limits of file systems.
 const NAME_LENGTH: usize = 120;
 
-/// What a finding is made of, besides its run.
+/// The inputs of a finding, besides its run.
 pub(in crate::explore) struct Describer<'a> {
     pub stack: &'a Stack,
     pub survey: Survey,

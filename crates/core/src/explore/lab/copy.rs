@@ -67,7 +67,7 @@ pub(in crate::explore) struct Prepared {
     trace: Trace,
 }
 
-/// What the reminders of a long run say.
+/// The content of the reminders during a long run.
 #[derive(Default)]
 struct Activity {
     step: String,

@@ -1,4 +1,4 @@
-//! What a rule is: the steps that measure it, and a pure function of their timeline.
+//! Defines a rule: the steps that measure it, and a pure function of their timeline.
 
 use std::time::Duration;
 
