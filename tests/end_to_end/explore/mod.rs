@@ -113,7 +113,10 @@ fn reproducer_has_no_secret_and_still_runs() {
         .env("KITCHEN_YAML", "bug.yml")
         .env("FIXED", "1")
         .env("API_TOKEN", "another-horse");
-    elsewhere.kitchen("test").exits(3);
+    elsewhere
+        .kitchen("test")
+        .exits(3)
+        .prints("needs a secret: set the variable KITCHEN_SECRET_1");
     elsewhere
         .env("KITCHEN_SECRET_1", "battery-staple")
         .kitchen("test")

@@ -20,11 +20,13 @@ pub(in crate::explore) enum Hazard {
     Own(&'static str),
     /// A bug of its clients, so it is unlikely if the target has none.
     OfClients(&'static str),
+    /// A bug of the target that loses its data, so it is most likely in a backend.
+    OfData(&'static str),
 }
 
 impl Hazard {
     pub fn name(self) -> &'static str {
-        let (Self::Own(name) | Self::OfClients(name)) = self;
+        let (Self::Own(name) | Self::OfClients(name) | Self::OfData(name)) = self;
         name
     }
 }

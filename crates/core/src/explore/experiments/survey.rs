@@ -123,10 +123,9 @@ impl Survey {
             .collect()
     }
 
-    /// The services that have clients and use no other service.
     pub fn all_backends(&self) -> Option<Cast> {
         let mut backends = self.groupable.clone();
-        backends.retain(|service| service.has_clients && service.servers.is_empty());
+        backends.retain(Target::is_backend);
         Some(Cast::one(&Target::group("all backends", backends)?))
     }
 

@@ -62,6 +62,11 @@ impl Target {
         }
     }
 
+    /// Whether it has clients and uses no other service, as a database does.
+    pub fn is_backend(&self) -> bool {
+        self.has_clients && self.servers.is_empty()
+    }
+
     pub fn uses(&self, server: &Self) -> bool {
         let mut services = server.singles().iter();
         services.any(|part| self.servers.contains(&part.service))

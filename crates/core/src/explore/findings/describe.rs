@@ -42,6 +42,8 @@ impl Describer<'_> {
         let members: BTreeSet<&String> = hit.chain(&breach.members).collect();
         let members: Vec<String> = members.into_iter().cloned().collect();
         let new_lines = seen.output.list_new(self.usual_lines);
+        let line_hashes = new_lines.last_shapes().into_iter().map(|shape| hash(shape));
+        let line_hashes = line_hashes.collect();
         let error = breach.error.iter().map(|error| format!("check | {error}"));
         let (name, prelude) = name_with_earlier(experiment, earlier);
         let mut includes = list_included(experiment);
@@ -63,7 +65,7 @@ impl Describer<'_> {
             confirmed: false,
             message: format!("{}{prelude}", breach.message),
             hint: self.find_missing_start(experiment).unwrap_or_default(),
-            logs: error.chain(new_lines.quote(&members)).collect(),
+            logs: error.chain(new_lines.quote_for_finding(&members)).collect(),
             accept: format!("{{rule: {}, member: {member}, fault: {fault}}}", rule.word),
             shown_by: [(experiment.name(), fault.into())].into(),
             causes: earlier
@@ -90,11 +92,7 @@ impl Describer<'_> {
                     .map(|service| service.name.clone())
                     .collect(),
                 errors: errors.into_iter().map(|shape| hash(shape)).collect(),
-                lines: new_lines
-                    .last_shapes()
-                    .into_iter()
-                    .map(|shape| hash(shape))
-                    .collect(),
+                lines: line_hashes,
             },
             members,
         }

@@ -17,6 +17,17 @@ const SHOWN_LINES: usize = 4;
 const SHOWN_MEMBERS: usize = 4;
 /// One run is not enough: its two streams end in any order, and a proxy has several ways to fail.
 const KEPT_ERRORS: usize = 30;
+/// Parts of words that mark a line as the report of a problem.
+const PROBLEM_WORDS: [&str; 8] = [
+    "error",
+    "exception",
+    "fail",
+    "fatal",
+    "panic",
+    "refused",
+    "timed out",
+    "warn",
+];
 
 /// Lines without the parts that differ between repetitions.
 pub(in crate::explore) type Shapes = HashSet<String>;
@@ -88,6 +99,25 @@ impl Lines {
             .collect()
     }
 
+    /// Members that report a problem come first, and the others then get one line each. A periodic job of a
+    /// healthy member prints new lines too. Without such a report, the members in `hit` come first.
+    pub fn quote_for_finding(mut self, hit: &[String]) -> Vec<String> {
+        let troubled = self.0.iter().filter(|(_, lines)| {
+            let mut last = lines.values().rev().take(SHOWN_LINES);
+            last.any(|line| reports_problem(line))
+        });
+        let troubled: Vec<String> = troubled.map(|(suite, _)| suite.clone()).collect();
+        if troubled.is_empty() {
+            return self.quote(hit);
+        }
+        for (suite, lines) in &mut self.0 {
+            if !troubled.contains(suite) {
+                lines.drain(..lines.len().saturating_sub(1));
+            }
+        }
+        self.quote(&troubled)
+    }
+
     /// The last lines of some members, beginning with those of `first`.
     pub fn quote(&self, first: &[String]) -> Vec<String> {
         let mut members: Vec<_> = self.0.iter().collect();
@@ -109,6 +139,11 @@ impl Lines {
         }
         blocks.concat()
     }
+}
+
+fn reports_problem(line: &str) -> bool {
+    let line = line.to_lowercase();
+    PROBLEM_WORDS.iter().any(|word| line.contains(word))
 }
 
 /// Leaves out times, ids and addresses. Three digits may be the status of a request.
@@ -141,5 +176,21 @@ mod tests {
         let usual = Shapes::from([shape("GET /health")]);
         let quoted = output.list_new(&usual).quote(&[]);
         assert_eq!(quoted, ["db | 10:00:03 shutting down"]);
+    }
+
+    #[test]
+    fn member_that_reports_a_problem_is_quoted_first() {
+        let mut output = Output::default();
+        output.add_line("app", Phase::Recovery, "INFO rotating notifications");
+        output.add_line("app", Phase::Recovery, "INFO expiring caches");
+        output.add_line("web", Phase::Recovery, "[error] no route to host");
+        let lines = output.list_new(&Shapes::new());
+        assert_eq!(
+            lines.quote_for_finding(&["app".into()]),
+            [
+                "web | [error] no route to host",
+                "app | INFO expiring caches"
+            ]
+        );
     }
 }

@@ -43,11 +43,15 @@ impl HiddenValue {
     }
 
     fn template(&self) -> String {
-        let variable = json!(self.variable);
-        let source = match &self.file {
-            Some((path, _)) => format!("(ENV[{variable}] || File.read({}))", json!(path)),
-            None => format!("ENV.fetch({variable})"),
-        };
+        let name = &self.variable;
+        let variable = json!(name);
+        let refusal = json!(format!("this test needs a secret: set the variable {name}"));
+        let stored = self.file.as_ref().map(|(path, _)| {
+            let path = json!(path);
+            format!("(File.read({path}) if File.exist?({path})) || ")
+        });
+        let stored = stored.unwrap_or_default();
+        let source = format!("(ENV[{variable}] || {stored}raise({refusal}))");
         // The value stands between double quotes. YAML has Ruby's escapes, except the one for `#`.
         format!("<%= {source}.inspect[1..-2].gsub('\\#', '#') %>")
     }

@@ -17,7 +17,7 @@ pub(in crate::explore) static KILL: Scenario = Scenario {
         let members = cast.target.in_step();
         Script::new([Step::Kill(members.clone())], [Step::Start(members)])
     },
-    hazards: &[Hazard::Own("crash")],
+    hazards: &[Hazard::OfData("crash")],
     forms: &[Form::Busy, Form::Long],
     spare_forms: &[Form::Idle, Form::Longer],
     milder: |cast| vec![RESTART.on(&cast.target)],

@@ -15,7 +15,7 @@ pub(in crate::explore) static RECREATE: Scenario = Scenario {
     },
     steps: |cast, _| Script::new([Step::Recreate(cast.target.in_step())], []),
     effect: Effect::Replaces,
-    hazards: &[Hazard::Own("data outside of a volume")],
+    hazards: &[Hazard::OfData("data outside of a volume")],
     spare_forms: &[Form::Busy],
     milder: |cast| vec![RESTART.on(&cast.target)],
     ..Scenario::BASE

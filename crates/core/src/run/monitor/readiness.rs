@@ -75,6 +75,21 @@ fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
     candidates.collect()
 }
 
+/// The candidates to probe after a step. An experiment ends with a wait for all members, and each further
+/// probe would start a process in every container.
+fn list_unconfirmed<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
+    let mut candidates = list_candidates(job);
+    let last_start = job.monitor.tracks().step_starts.last().copied();
+    if let Some((step_began, _)) = last_start.filter(|_| job.run.control.is_exploration()) {
+        job.recorder.read(|evidence| {
+            candidates.retain(|(member, _)| {
+                evidence.members.member(&member.instance.name).ready_at <= step_began
+            });
+        });
+    }
+    candidates
+}
+
 /// One probe. It is no evidence for the verdict.
 async fn holds(job: &Job<'_>, step: &Step, limit: Duration) -> bool {
     let mut scope =
@@ -111,7 +126,7 @@ async fn probe(job: &Job<'_>, (member, ready): (&Member, &Step)) {
 /// Probes each member once, without waiting for it to recover.
 pub(super) async fn probe_all(job: &Job<'_>) {
     let _ = job
-        .for_each(list_candidates(job), |it| probe(job, it).map(Ok))
+        .for_each(list_unconfirmed(job), |it| probe(job, it).map(Ok))
         .boxed()
         .await;
 }
@@ -148,7 +163,7 @@ pub(super) async fn keep_confirming(job: &Job<'_>) {
 /// After the last step: finds the members that should be ready, and do not recover.
 pub(super) async fn probe_at_end(job: &Job<'_>) {
     let _ = job
-        .for_each(list_candidates(job), |it| await_recovery(job, it).map(Ok))
+        .for_each(list_unconfirmed(job), |it| await_recovery(job, it).map(Ok))
         .boxed()
         .await;
 }

@@ -1,0 +1,83 @@
+//! An exploration that is interrupted, and `--resume`.
+
+use std::time::Duration;
+
+use banquet_core::run::Cause;
+
+use super::{NO_RESTART, OLD_ADDRESS, SLOW_START, describe, names, project, project_with_backends};
+
+#[test]
+fn allowed_delay_cannot_be_resumed_as_a_failure() {
+    let mut sim = project("only: db, budget: 1m, fail_on: damage", &[SLOW_START]);
+    assert_eq!(sim.explore(|_| {}).cause(), None);
+    sim.edit("budget: 1m, fail_on: damage", "budget: 1s");
+    let refusal = sim.try_explore(|options| options.resume = true);
+    assert!(refusal.unwrap_err().message.contains("--fail-on damage"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn interrupted_search_keeps_its_simplest_reproducer() {
+    let mut sim = project_with_backends("service gives-up 1 cache db");
+    let whole = sim.explore(|_| {}).seconds;
+    let results = sim.explore(|options| {
+        let stop = options.stop.soon.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_secs_f64(whole - 5.0)).await;
+            stop.cancel();
+        });
+    });
+    assert_eq!(results.cause(), Some(Cause::Interrupted));
+    assert_eq!(
+        describe(&results.findings),
+        ["recovers kill cache db queue"]
+    );
+    let path = &results.findings[0].reproducer;
+    sim.kitchen(&format!("test --file {path}")).exits(10);
+}
+
+#[test]
+fn interrupted_confirmation_is_kept_and_resumed() {
+    let mut sim = project(
+        "only: db, fail_fast: true, damage_after: 30s",
+        &[OLD_ADDRESS],
+    );
+    let whole = sim.explore(|_| {});
+    let first = sim.explore(|options| {
+        let stop = options.stop.soon.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_secs_f64(whole.seconds - 10.0)).await;
+            stop.cancel();
+        });
+    });
+    assert_eq!(
+        (first.cause(), first.unconfirmed.len()),
+        (Some(Cause::Interrupted), 1)
+    );
+    assert_eq!(sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len());
+    let second = sim.explore(|options| options.resume = true);
+    assert_eq!(names(&second), names(&first));
+    assert_eq!(second.findings.len(), 1);
+    // The experiments that had passed did not run again.
+    assert!(sim.calls(&["pause"]).is_empty() && names(&second).contains(&"pause db"));
+}
+
+#[test]
+fn resumed_finding_fails_again_when_it_is_no_longer_accepted() {
+    let plain = "budget: 12s";
+    let accepting = "budget: 1s, accept: [{rule: recovers, member: db}]";
+    let mut sim = project(plain, &[NO_RESTART]);
+    assert_eq!(sim.explore(|_| {}).cause(), Some(Cause::Verify));
+    assert_eq!(
+        sim.edit(plain, accepting)
+            .explore(|options| options.resume = true)
+            .cause(),
+        None
+    );
+    assert_eq!(
+        sim.edit(accepting, "budget: 1s")
+            .explore(|options| options.resume = true)
+            .cause(),
+        Some(Cause::Verify)
+    );
+}

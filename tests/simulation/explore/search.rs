@@ -1,0 +1,164 @@
+//! The baseline, the map, and which experiments run.
+
+use std::collections::BTreeSet;
+
+use banquet_core::run::Cause;
+use insta::assert_snapshot;
+use kitchen::report::Format;
+
+use super::{NO_VOLUME, OLD_ADDRESS, assert_found, names, project};
+
+#[test]
+fn sound_cluster_has_a_map_and_single_points_of_failure() {
+    let mut sim = project("budget: 3m", &[]);
+    let results = sim.explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
+    assert_eq!(results.single_points_of_failure, ["db", "lb"]);
+    assert_eq!(
+        (sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len()),
+        (5, 5)
+    );
+    assert_snapshot!(sim.report(Format::Terminal));
+}
+
+#[test]
+fn name_that_is_resolved_once_needs_a_new_address() {
+    assert_snapshot!(assert_found(OLD_ADDRESS, "db", "recovers new-address db"));
+}
+
+#[test]
+fn lost_data_needs_a_new_machine() {
+    assert_found(NO_VOLUME, "db", "recovers recreate db");
+}
+
+#[test]
+#[ignore = "slow"]
+fn client_is_killed_while_it_waits_for_its_server() {
+    let bug = (
+        "name: app1,",
+        "name: app1, start: 'test ! -e /interrupted || service stop',",
+    );
+    let reproducer = assert_found(bug, "[app, db], budget: 6m", "returns kill app1 app2 db");
+    assert!(reproducer.contains("while it waits for db"), "{reproducer}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn early_start_lasts_until_a_slow_client_has_started() {
+    let outage = |start: &str| {
+        let suite = format!("name: lb, start: 'service stop; later {start} service start'");
+        let results =
+            project("only: [lb, app], budget: 4m", &[("name: lb", &suite)]).explore(|_| {});
+        let mut trials = results.experiments.into_iter();
+        trials
+            .rfind(|trial| trial.name == "early-start lb > app")
+            .unwrap()
+            .outage
+            .unwrap()
+    };
+    assert!(outage("0.1") < 7.0 && outage("20") > 25.0);
+}
+
+#[test]
+fn service_without_a_fault_is_a_weak_pass() {
+    let results = project("budget: 12s", &[]).explore(|_| {});
+    assert_eq!(names(&results), ["stop db"]);
+    assert_eq!(
+        results.warnings[0].message,
+        "the budget ended before a fault of app, lb"
+    );
+    let chosen = project("budget: 12s, only: db", &[]).explore(|_| {});
+    assert!(chosen.warnings.is_empty());
+}
+
+#[test]
+fn bad_check_stops_before_any_fault() {
+    for (check, message) in [
+        ("exit 1", "always fails"),
+        ("fail-on 6 14", "is flaky"),
+        ("sleep 999", "hangs"),
+        ("smoke", "could not run"),
+    ] {
+        let mut sim = project("seed: 1", &[("curl lb", check)]);
+        let error = sim.explore(|_| {}).error.unwrap();
+        assert!(
+            error.cause == Cause::Config && error.message.contains(message),
+            "{error:?}"
+        );
+        assert_eq!(
+            (sim.calls(&["kill"]).len(), sim.calls(&["destroy"]).len()),
+            (0, 5)
+        );
+    }
+}
+
+#[test]
+fn check_that_never_fails_is_a_weak_pass() {
+    let mut sim = project("only: db, budget: 20s", &[("curl lb", "curl lb || true")]);
+    let results = sim.explore(|_| {});
+    assert_eq!(
+        (results.cause(), &*results.warnings[0].code),
+        (None, "check-never-failed")
+    );
+    assert_eq!(results.not_covered.unnoticed, ["db"]);
+    assert_eq!(
+        sim.explore(|options| options.gate = true).cause(),
+        Some(Cause::Verify)
+    );
+}
+
+#[test]
+fn faults_that_the_driver_lacks_are_listed() {
+    let results = project(
+        "only: db, budget: 40s",
+        &[("power-simulation", "simulation")],
+    )
+    .explore(|_| {});
+    assert!(results.not_covered.unsupported.contains_key("recreate db"));
+    assert!(names(&results).contains(&"stop db"));
+}
+
+#[test]
+fn each_experiment_is_in_exactly_one_part_whatever_the_seed() {
+    let list = |seed: u32, part| {
+        project(&format!("budget: 1s, seed: {seed}"), &[])
+            .explore(|options| options.part = part)
+            .not_covered
+            .not_run
+    };
+    let all = list(1, None);
+    let parts = [list(1, Some((1, 2))), list(2, Some((2, 2)))];
+    assert!(parts.iter().all(|part| part.len() > all.len() / 3));
+    assert_eq!(parts.concat().len(), all.len());
+    assert_eq!(
+        BTreeSet::from_iter(parts.concat()),
+        BTreeSet::from_iter(all.clone())
+    );
+    assert_ne!(list(2, None), all);
+}
+
+#[test]
+fn mistakes_in_the_keys_are_shown() {
+    let mut sim = project(
+        "budgte: 1m, rules: {recovers: soon}, accept: [{rule: crashes, member: db}, db]",
+        &[],
+    );
+    sim.kitchen("validate")
+        .exits(3)
+        .prints("budget")
+        .prints("soon")
+        .prints("fails-over");
+    for (keys, message) in [
+        ("file: gone.yml", "does not exist"),
+        ("file: other.yml", "has `based_on` too"),
+        ("file: kitchen.yml, after: 6", "is number 5"),
+    ] {
+        sim.file(
+            "other.yml",
+            &format!("based_on: {{{keys}, multisuite: m, platform: host, steps: [wait app1]}}"),
+        );
+        sim.kitchen("test --file other.yml")
+            .exits(3)
+            .prints(message);
+    }
+}
