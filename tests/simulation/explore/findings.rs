@@ -98,7 +98,7 @@ fn symptom_that_does_not_repeat_fails_nothing() {
 #[ignore = "slow"]
 fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
     let bug = ("test -e /data/rows", "fail-on 2");
-    let reproducer = assert_found(bug, "db", "recovers kill db");
+    let reproducer = assert_found(bug, "db", "recovers stop db");
     assert!(
         reproducer.contains("up to 4 times in a row"),
         "{reproducer}"
@@ -106,7 +106,7 @@ fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
     let results = project("only: db, budget: 4m, rules: {recovers: 2s}", &[bug]).explore(|_| {});
     assert_eq!(
         describe(&results.findings),
-        ["recovers kill db", "recovers silent-kill db"]
+        ["recovers stop db", "recovers silent-kill db"]
     );
 }
 

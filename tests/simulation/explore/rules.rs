@@ -23,7 +23,7 @@ fn forced_stop_is_reduced_to_a_plain_one() {
 fn hang_counts_only_behind_the_entrance() {
     let hang = ("curl lb,", "curl lb || sleep 99,");
     let results = project("fail_fast: true", &[hang]).explore(|_| {});
-    assert_eq!(describe(&results.findings), ["answers stop db"]);
+    assert_eq!(describe(&results.findings), ["answers stop app1 app2"]);
     let results = project("only: lb, budget: 3m", &[hang]).explore(|_| {});
     assert!(names(&results).contains(&"pause lb"));
     assert_eq!(describe(&results.findings), ["answers cut app1 app2 lb"]);

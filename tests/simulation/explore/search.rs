@@ -27,6 +27,15 @@ fn name_that_is_resolved_once_needs_a_new_address() {
 }
 
 #[test]
+fn store_is_killed_before_an_orderly_stop_can_save_its_data() {
+    let results = project("budget: 1m", &[]).explore(|_| {});
+    assert_eq!(
+        names(&results)[..4],
+        ["kill db", "stop db", "stop app", "stop lb"]
+    );
+}
+
+#[test]
 fn lost_data_needs_a_new_machine() {
     assert_found(NO_VOLUME, "db", "recovers recreate db");
 }
@@ -62,7 +71,7 @@ fn early_start_lasts_until_a_slow_client_has_started() {
 #[test]
 fn service_without_a_fault_is_a_weak_pass() {
     let results = project("budget: 12s", &[]).explore(|_| {});
-    assert_eq!(names(&results), ["stop db"]);
+    assert_eq!(names(&results), ["kill db"]);
     assert_eq!(
         results.warnings[0].message,
         "the budget ended before a fault of app, lb"

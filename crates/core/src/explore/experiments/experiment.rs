@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::script::Script;
 use super::survey::Survey;
-use super::target::{Cast, Target};
+use super::target::{Cast, Extent, Target};
 
 /// More than the 30 seconds after which many clients give up.
 const LONG: Duration = Duration::from_secs(35);
@@ -102,6 +102,8 @@ pub(in crate::explore) struct Scenario {
     pub milder: fn(&Cast) -> Vec<Experiment>,
     /// Whether it shows its bugs only if it hits a request at the right moment.
     pub needs_luck: bool,
+    /// Whether it loses data that an orderly stop would have saved. On a store, it then runs before all other faults.
+    pub needs_unsaved_data: bool,
     /// Whether clients can fail under it for another reason than under its milder forms, with the same
     /// symptom. Their findings then keep separate reproducers.
     pub is_distinct: bool,
@@ -126,6 +128,7 @@ impl Scenario {
         spare_forms: &[],
         milder: |_| Vec::new(),
         needs_luck: false,
+        needs_unsaved_data: false,
         is_distinct: false,
     };
 
@@ -230,6 +233,15 @@ impl Experiment {
 
     pub fn needs_luck(&self) -> bool {
         self.scenario.needs_luck || self.form == Form::Busy
+    }
+
+    /// A service that uses no other one keeps its data by itself.
+    pub fn needs_unsaved_data(&self) -> bool {
+        let target = &self.cast.target;
+        self.scenario.needs_unsaved_data
+            && self.form == Form::Plain
+            && target.extent == Extent::Service
+            && target.servers.is_empty()
     }
 
     /// The least time for which the fault is in force.

@@ -75,6 +75,7 @@ impl Schedule {
             // Positive numbers have the order of their bits.
             (is_hidden, seconds_for_worth.to_bits(), order)
         });
+        move_crashes_forward(&mut open, results);
         for experiment in &mut open {
             if experiment.scenario.effect == Effect::Reorders {
                 experiment.least_length =
@@ -94,6 +95,25 @@ impl Schedule {
             .iter()
             .map(|experiment| experiment.length() + experiment.scenario.cost);
         costs.sum()
+    }
+}
+
+/// Puts the crash of each store before the first experiment that could make all its replicas save the prepared data.
+fn move_crashes_forward(open: &mut [Experiment], results: &Exploration) {
+    for index in 0..open.len() {
+        let crash = &open[index];
+        if !crash.needs_unsaved_data() || is_predicted(results, crash) {
+            continue;
+        }
+        let hits_store = |earlier: &Experiment| {
+            let mut targets = earlier.cast.targets().flat_map(Target::singles);
+            targets.any(|target| {
+                target.extent == Extent::Service && target.service == crash.cast.target.service
+            })
+        };
+        if let Some(first) = open[..index].iter().position(hits_store) {
+            open[first..=index].rotate_right(1);
+        }
     }
 }
 

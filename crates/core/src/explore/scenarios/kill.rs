@@ -17,9 +17,10 @@ pub(in crate::explore) static KILL: Scenario = Scenario {
         let members = cast.target.in_step();
         Script::new([Step::Kill(members.clone())], [Step::Start(members)])
     },
-    hazards: &[Hazard::OfData("crash")],
+    hazards: &[Hazard::Own("crash")],
     forms: &[Form::Busy, Form::Long],
     spare_forms: &[Form::Idle, Form::Longer],
     milder: |cast| vec![RESTART.on(&cast.target)],
+    needs_unsaved_data: true,
     ..Scenario::BASE
 };
