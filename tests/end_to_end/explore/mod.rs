@@ -235,7 +235,7 @@ fn cell_of_the_report_opens_its_timeline() {
         page.eval(&format!("document.querySelector('{link}').click()"));
         assert_eq!(
             page.eval(&visible(".timeline figcaption")),
-            json!(["stop store"])
+            json!(["kill store"])
         );
     }
     assert_ne!(page.eval(&visible(".trial .outage")), json!([]));
