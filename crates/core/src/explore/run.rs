@@ -56,8 +56,7 @@ pub async fn explore(
         .collect();
     let mut error = search(&shared, &copies, &labs).await.err();
     report(Update::Phase("Removing the machines".into()));
-    let removals = join_all(labs.iter().map(Lab::destroy)).await;
-    match (removals.into_iter().find_map(Result::err), &mut error) {
+    match (remove_copies(&shared, &labs).await, &mut error) {
         (None, _) => stack.template.finish(),
         (Some(failure), Some(error)) => error.hints.extend(failure.hints.last().cloned()),
         (Some(failure), None) => error = Some(failure),
@@ -77,6 +76,20 @@ async fn search<'a>(
     Explorer::new(shared, baseline, copies)
         .run(&labs[..copies.limit()])
         .await
+}
+
+/// Returns the first failure. An engine that removes all copies at once can exceed the time limit of one
+/// removal, so a copy that remains gets a second attempt by itself.
+async fn remove_copies(shared: &Shared<'_>, labs: &[Lab<'_>]) -> Option<Failure> {
+    let removals = join_all(labs.iter().map(Lab::destroy)).await;
+    let mut first_failure = None;
+    for (lab, mut removal) in labs.iter().zip(removals) {
+        if removal.is_err() && labs.len() > 1 && !shared.options.stop.now.is_cancelled() {
+            removal = lab.destroy().await;
+        }
+        first_failure = first_failure.or(removal.err());
+    }
+    first_failure
 }
 
 /// An exploration that was killed may have had more copies than this one will.
