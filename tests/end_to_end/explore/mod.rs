@@ -116,7 +116,7 @@ fn reproducer_has_no_secret_and_still_runs() {
     elsewhere
         .kitchen("test")
         .exits(3)
-        .prints("this test needs a secret");
+        .complains("needs a secret: set the variable KITCHEN_SECRET_1");
     elsewhere
         .env("KITCHEN_SECRET_1", "battery-staple")
         .kitchen("test")
