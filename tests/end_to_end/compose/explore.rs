@@ -74,6 +74,42 @@ fn lost_data_is_not_blamed_on_a_finished_job() {
         .prints("404");
 }
 
+/// `web` uses `db`, and yet keeps data of its own: it saves `/www/tmp` in its volume only when it is asked to stop.
+#[test]
+#[ignore = "needs compose, curl"]
+fn client_with_a_volume_is_killed_before_a_stop_can_save_its_data() {
+    require("compose");
+    require("curl");
+    let port = free_port();
+    let services = format!("{ANCHORS}services:
+  db: {{<<: *base, init: true, command: httpd -f -h /www, volumes: ['./www:/www:ro']}}
+  web: {{<<: *base, init: true, command: sh /www/start, ports: ['127.0.0.1:{port}:80'], tmpfs: /memory,
+    volumes: ['./www:/www:ro', 'saved:/saved']}}
+volumes: {{saved: }}");
+    let start = "trap 'cp /memory/* /saved; exit' TERM
+cp /saved/* /memory
+httpd -h /www
+sleep 999 & wait
+";
+    let page = "#!/bin/sh
+[ \"$QUERY_STRING\" != write ] || touch /memory/order
+[ -e /memory/order ] && wget -qO/dev/null db/start || printf 'Status: 500 Error\\r\\n'
+printf '\\r\\n'
+";
+    let url = format!("http://localhost:{port}/cgi-bin/home");
+    let settings = format!(
+        "explore: {{prepare: curl -fsS {url}?write, url: '{url}', only: web, rules: {{recovers: 3s}}}}"
+    );
+    Project::new()
+        .file("compose.yaml", &services)
+        .file("kitchen.yml", &settings)
+        .file("www/start", start)
+        .script("www/cgi-bin/home", page)
+        .kitchen("explore --fail-fast")
+        .exits(10)
+        .prints("recovers-kill-web.yml");
+}
+
 #[test]
 #[ignore = "needs compose, curl"]
 fn own_kitchen_file_gets_private_mounts_and_host_ports() {

@@ -81,6 +81,16 @@ fn service_without_a_fault_is_a_weak_pass() {
 }
 
 #[test]
+fn copy_whose_removal_fails_gets_a_second_attempt() {
+    let stubborn = ("measure: true", "measure: true, stubborn: true");
+    let mut sim = project("budget: 20s, only: db", &[stubborn]);
+    let results = sim.explore(|_| {});
+    assert_eq!(results.cause(), None, "{:?}", results.error);
+    assert_eq!(sim.calls(&["refuse"]).len(), 5);
+    assert_eq!(sim.calls(&["destroy"]).len(), 5);
+}
+
+#[test]
 fn bad_check_stops_before_any_fault() {
     for (check, message) in [
         ("exit 1", "always fails"),

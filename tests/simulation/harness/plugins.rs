@@ -54,6 +54,8 @@ pub struct Settings {
     pub measure: bool,
     /// Whether the preparation of the image fails.
     pub unprepared: bool,
+    /// Whether the first removal of each machine fails.
+    pub stubborn: bool,
 }
 
 impl Machines {
@@ -128,6 +130,11 @@ impl Driver for Machines {
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         if self.status(cx, state).await? != Status::Absent {
+            let refusal = format!("refuse {}", cx.identity.instance);
+            if cx.config::<Settings>()?.stubborn && self.count_calls(&refusal) == 0 {
+                self.record_call(&refusal);
+                return Err(banquet_sdk::Error::machine("the engine is busy"));
+            }
             self.change(cx, "destroy", |it| it.status = Status::Absent)
                 .await;
         }

@@ -84,7 +84,7 @@ async fn remove_copies(shared: &Shared<'_>, labs: &[Lab<'_>]) -> Option<Failure>
     let removals = join_all(labs.iter().map(Lab::destroy)).await;
     let mut first_failure = None;
     for (lab, mut removal) in labs.iter().zip(removals) {
-        if removal.is_err() && labs.len() > 1 && !shared.options.stop.now.is_cancelled() {
+        if removal.is_err() && !shared.options.stop.now.is_cancelled() {
             removal = lab.destroy().await;
         }
         first_failure = first_failure.or(removal.err());

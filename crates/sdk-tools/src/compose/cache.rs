@@ -16,7 +16,7 @@ use crate::files::locate;
 use crate::private;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 4;
+const FORMAT: u32 = 5;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {

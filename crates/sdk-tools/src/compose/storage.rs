@@ -62,6 +62,10 @@ impl Storage {
     }
 }
 
+pub(super) fn has_writable_mount(service: &Value) -> bool {
+    items(&service["volumes"]).any(|mount| mount["read_only"] != true && mount["type"] != "tmpfs")
+}
+
 pub(super) fn read_writable_storage(service: &Value, model: &Value) -> Vec<Storage> {
     let mounts = items(&service["volumes"]).filter(|it| it["read_only"] != true);
     let is_own = |name: &str| find_service_of_container(model, name).is_some();

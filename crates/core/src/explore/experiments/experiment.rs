@@ -20,7 +20,7 @@ pub(in crate::explore) enum Hazard {
     Own(&'static str),
     /// A bug of its clients, so it is unlikely if the target has none.
     OfClients(&'static str),
-    /// A bug of the target that loses its data, so it is most likely in a backend.
+    /// A bug of the target that loses its data, so it is most likely in a store.
     OfData(&'static str),
 }
 
@@ -235,13 +235,12 @@ impl Experiment {
         self.scenario.needs_luck || self.form == Form::Busy
     }
 
-    /// A service that uses no other one keeps its data by itself.
     pub fn needs_unsaved_data(&self) -> bool {
         let target = &self.cast.target;
         self.scenario.needs_unsaved_data
             && self.form == Form::Plain
             && target.extent == Extent::Service
-            && target.servers.is_empty()
+            && target.is_store
     }
 
     /// The least time for which the fault is in force.

@@ -19,7 +19,7 @@ const VARIED: f64 = 0.5;
 const SPARE: f64 = 0.02;
 const UNLIKELY: f64 = 0.05;
 const ONE_REPLICA: f64 = 0.7;
-/// A backend may be slow to start, but lost data is worth the time.
+/// A store may be slow to start, but lost data is worth the time.
 const HOLDS_DATA: f64 = 3.0;
 
 /// A hazard in one form. It is tried on a place: a service, its replicas, or a link.
@@ -125,7 +125,7 @@ pub(in crate::explore) fn survey(stack: &Stack, results: &Exploration) -> Survey
             finding.severity() == Severity::Damage && finding.causes.contains(&target.service)
         })
     };
-    Survey::new(&results.map, |target| {
+    Survey::new(&results.map, &stack.outline, |target| {
         is_chosen(stack, target) && !runs_check(stack, target) && !has_damage(target)
     })
 }
@@ -205,7 +205,7 @@ impl Coverage {
                 } else {
                     scenario.worth.min(1.0)
                 };
-                let chance = likelihood(*hazard, experiment.form, &target);
+                let chance = likelihood(*hazard, &target);
                 sum += worth * novelty * chance * REPEATED.powi(count);
             }
         }
@@ -249,14 +249,14 @@ fn list_places(experiment: &Experiment) -> Vec<(String, Target)> {
     casts.into_iter().map(describe).collect()
 }
 
-fn likelihood(hazard: Hazard, form: Form, target: &Target) -> f64 {
+fn likelihood(hazard: Hazard, target: &Target) -> f64 {
     let is_in_use = target.has_clients || target.is_entrance || !target.servers.is_empty();
     match hazard {
         Hazard::OfClients(_) if !target.has_clients => UNLIKELY,
         // The check probably does not need it.
         _ if !is_in_use => 4.0 * UNLIKELY,
         _ if target.extent == Extent::Replica => ONE_REPLICA,
-        Hazard::OfData(_) if form == Form::Plain && target.is_backend() => HOLDS_DATA,
+        Hazard::OfData(_) if target.is_store => HOLDS_DATA,
         _ => 1.0,
     }
 }

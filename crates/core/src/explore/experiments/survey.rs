@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banquet_sdk_tools::compose::Outline;
+
 use super::target::{Cast, Extent, Target};
 use crate::explore::results::{Service, ServiceMap};
 
@@ -17,7 +19,11 @@ pub(in crate::explore) struct Survey {
 }
 
 impl Survey {
-    pub fn new(map: &ServiceMap, may_join_group: impl Fn(&Target) -> bool) -> Self {
+    pub fn new(
+        map: &ServiceMap,
+        outline: &Outline,
+        may_join_group: impl Fn(&Target) -> bool,
+    ) -> Self {
         let requested = map.list_requested();
         let describe = |service: &Service| Target {
             name: service.name.clone(),
@@ -26,6 +32,8 @@ impl Survey {
             servers: map.servers_of(&service.name).cloned().collect(),
             has_clients: map.has_clients(&service.name),
             is_entrance: !service.entrances.is_empty(),
+            is_store: map.servers_of(&service.name).next().is_none()
+                || has_volume(service, outline),
             is_requested: requested.contains(&service.name),
             has_roles: service.busiest.is_some(),
             ..Target::default()
@@ -139,6 +147,12 @@ impl Survey {
         clients.retain(|service| !service.servers.is_empty() && !service.is_entrance);
         Some(Cast::one(&Target::group("all clients", clients)?))
     }
+}
+
+fn has_volume(service: &Service, outline: &Outline) -> bool {
+    outline.members().any(|(compose_service, member)| {
+        compose_service.has_writable_mount && service.members.iter().any(|own| own == member)
+    })
 }
 
 /// Empty for a service with one member.

@@ -25,6 +25,8 @@ pub(in crate::explore) struct Target {
     pub servers: Vec<String>,
     pub has_clients: bool,
     pub is_entrance: bool,
+    /// Whether it may keep data by itself: it has a volume, or uses no other service.
+    pub is_store: bool,
     /// Whether other replicas should hide its loss.
     pub is_redundant: bool,
     /// Whether a request to the entrance can lead to it. A worker that only takes jobs from a queue is not.

@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use banquet_macros::async_trait;
-use banquet_sdk::{Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream};
+use banquet_sdk::{Health, Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream};
 use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
 
-use super::health::{is_service, learn_secrets, observe_health, service_driver};
+use super::health::{is_service, learn_secrets, may_be_down, observe_health, service_driver};
 use super::table::ServiceTable;
 use crate::event::EventKind;
 use crate::outcome::Failure;
@@ -24,6 +24,8 @@ use crate::run::members::member::Member;
 /// The pause before a service that does not run is looked at again.
 const PAUSE: Duration = Duration::from_millis(250);
 const EXPLORATION_PAUSE: Duration = Duration::from_secs(1);
+/// An exploration gives no fault to a job that has finished. Each look costs the engine several requests.
+const FINISHED_JOB_PAUSE: Duration = Duration::from_secs(10);
 /// The time limit for the output that is still unread when the steps have ended.
 const LAST_READ: Duration = Duration::from_secs(30);
 
@@ -76,16 +78,19 @@ impl Reader<'_> {
         self.announce().await;
         let scope = Scope::new(&self.job.run.stop.now);
         Box::pin(restarts::track_kept_policy(self.job, self.member, &scope)).await;
-        let pause = if self.job.run.control.is_exploration() {
-            EXPLORATION_PAUSE
-        } else {
-            PAUSE
-        };
         loop {
             let _ = self.read(true).await;
+            let mut is_finished_job = false;
             if self.member.lives() {
-                let _ = observe_health(self.job, self.member).await;
+                let health = observe_health(self.job, self.member).await;
+                is_finished_job =
+                    matches!(health, Ok(Health::Finished)) && !may_be_down(self.job, self.member);
             }
+            let pause = match (self.job.run.control.is_exploration(), is_finished_job) {
+                (true, true) => FINISHED_JOB_PAUSE,
+                (true, false) => EXPLORATION_PAUSE,
+                (false, _) => PAUSE,
+            };
             tokio::time::sleep(pause).await;
             Box::pin(restarts::follow(self.job, self.member)).await;
         }
