@@ -53,6 +53,28 @@ fn client_is_killed_while_it_waits_for_its_server() {
 
 #[test]
 #[ignore = "slow"]
+fn member_is_killed_again_while_it_starts() {
+    let bug = (
+        "test -e /data/rows || service stop",
+        "test ! -e /data/lock || service stop; touch /data/lock; later 1 rm /data/lock",
+    );
+    let reproducer = assert_found(bug, "db", "recovers kill db");
+    assert!(reproducer.contains("during its start"), "{reproducer}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_chosen_services_are_killed_at_once() {
+    let results = project("only: [db, lb], budget: 5m", &[]).explore(|_| {});
+    let mut trials = results.experiments.iter();
+    let trial = trials.find(|trial| trial.variation == "all").unwrap();
+    assert_eq!(trial.name, "kill all services");
+    assert_eq!(trial.services, ["db", "lb"]);
+    assert_eq!((trial.survived, &trial.broken[..]), (Some(false), &[][..]));
+}
+
+#[test]
+#[ignore = "slow"]
 fn early_start_lasts_until_a_slow_client_has_started() {
     let outage = |start: &str| {
         let suite = format!("name: lb, start: 'service stop; later {start} service start'");

@@ -246,7 +246,8 @@ impl Shell {
         // It ends with the runtime of the command.
         tokio::spawn(async move {
             sleep(pause).await;
-            if life.strong_count() > 0 {
+            let is_off = shell.with_machine(|machine| machine.status == Status::Stopped);
+            if life.strong_count() > 0 && !is_off {
                 shell.run_script(&script, &Discard).await;
             }
         });

@@ -131,6 +131,11 @@ impl Survey {
             .collect()
     }
 
+    pub fn all_services(&self) -> Option<Cast> {
+        let services = Target::group("all services", self.groupable.clone())?;
+        Some(Cast::one(&services))
+    }
+
     pub fn all_backends(&self) -> Option<Cast> {
         let mut backends = self.groupable.clone();
         backends.retain(Target::is_backend);

@@ -3,6 +3,7 @@
 mod blocked;
 mod cut;
 mod early_start;
+mod host_crash;
 mod in_turn;
 mod isolate;
 mod kill;
@@ -13,6 +14,7 @@ mod recreate;
 mod restart;
 mod silent_kill;
 mod slow;
+mod while_starting;
 
 pub(super) use new_address::NEW_ADDRESS;
 
@@ -34,6 +36,8 @@ pub(super) static ALL: &[&Scenario] = &[
     &pair::KILL_BOTH,
     &pair::PAUSE_AND_KILL,
     &in_turn::KILL_IN_TURN,
+    &while_starting::KILL_WHILE_STARTING,
+    &host_crash::HOST_CRASH,
 ];
 
 /// The words of the faults of members, or of links.

@@ -1,0 +1,20 @@
+//! The host of all services crashes. The engine then starts them at once, whatever their `depends_on` says.
+
+use std::time::Duration;
+
+use super::kill::KILL;
+use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
+
+pub(in crate::explore) static HOST_CRASH: Scenario = Scenario {
+    fault: "kill",
+    variation: "all",
+    describe: |cast, _| format!("a kill of {}", cast.target),
+    casts: |_| Vec::new(),
+    group: |survey| Some((survey.all_services()?, Form::Plain)),
+    steps: KILL.steps,
+    cost: Duration::from_secs(8),
+    hazards: &[Hazard::Own("start order")],
+    worth: 0.05,
+    milder: KILL.milder,
+    ..Scenario::BASE
+};
