@@ -38,7 +38,7 @@ Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
   kitchen explore --check ./smoke --fail-on damage --concurrency=auto
   kitchen explore --url http://localhost:8080/orders
-  kitchen explore web-debian-12                        its steps set it up, and its verifiers check it
+  kitchen explore web-debian-12                        with its own steps and verifiers
 
 The key `explore` of kitchen.yml takes the same settings, the limits of the rules, and known findings.";
 

@@ -6,7 +6,7 @@ use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, l
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
 
-pub const LEGEND: &str = "Seconds of outage / seconds from the end of the fault to the recovery.\nok: nothing failed. -: not tried, or not measured.\nA word in capitals is a broken rule. In parentheses, it fails nothing.";
+pub const LEGEND: &str = "Seconds of outage / seconds from the end of the fault to the recovery.\nok: nothing failed. -: not measured, or not tried by the search.\nA word in capitals is a broken rule. In parentheses, it fails nothing.";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {

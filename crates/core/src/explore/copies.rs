@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::experiments::writer::Writer;
 use super::lab::capacity::{Capacity, Reading, SAMPLE_TIME, guess_copies};
@@ -18,6 +19,8 @@ use crate::event::{Cause, Failure};
 const MAX_FIXED_COPIES: usize = 32;
 /// New machines get so many attempts, if the copy has worked before.
 const ATTEMPTS: usize = 3;
+/// If the load has allowed no second copy in this time, the user is told.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) struct Copies<'a> {
     shared: &'a Shared<'a>,
@@ -93,6 +96,10 @@ impl<'a> Copies<'a> {
                 .as_ref()
                 .map_or(self.limit(), |capacity| capacity.copies),
         );
+        if self.limit() == 1 && capacity.is_some() {
+            self.shared
+                .note("The experiments run in turn, because there is no memory for a second copy.");
+        }
         self.capacity.replace(capacity);
         if self.limit() == 1 || self.shared.stack.host_ports().next().is_none() {
             return Ok(());
@@ -171,8 +178,16 @@ impl<'a> Copies<'a> {
         if self.capacity.borrow().is_none() {
             return std::future::pending().await;
         }
+        let mut explain_at = Some(Instant::now() + PATIENCE);
         loop {
             tokio::time::sleep(SAMPLE_TIME).await;
+            if self.allowed.get() > 1 || self.limit() == 1 {
+                explain_at = None;
+            }
+            if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
+                self.shared
+                    .note("Only one copy runs so far, because the processors are busy.");
+            }
             if let Some((capacity, reading)) =
                 self.capacity.borrow_mut().as_mut().zip(Reading::take())
             {

@@ -151,7 +151,13 @@ impl Template {
             Some(_) => {
                 remove_if_exists(&self.options.configuration.root.join(PROJECT_FILE)).map(drop)
             }
-            None => self.write(PROJECT_FILE, &self.render(&[], true)),
+            None => {
+                let comment = "# Not a test. With this file, `list`, `destroy` and `gc` find the machines of an exploration.\n";
+                self.write(
+                    PROJECT_FILE,
+                    &(comment.to_owned() + &self.render(&[], true)),
+                )
+            }
         }
     }
 
