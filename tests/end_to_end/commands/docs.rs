@@ -144,7 +144,14 @@ fn whole(block: &Block) -> Result<String, String> {
 /// The problems of `config`, with the Compose files that the examples name.
 fn compose_problems(config: &str) -> Vec<String> {
     require("compose");
-    Project::copy_of("fixtures/compose")
+    let mounts =
+        "services: {db: {volumes: ['./reports:/reports', './photos:/photos', 'cache:/cache']}}
+volumes: {cache: {external: true}}";
+    let mut project = Project::copy_of("fixtures/compose");
+    if config.contains("shared:") {
+        project = project.file("compose.override.yaml", mounts);
+    }
+    project
         .file("kitchen.yml", config)
         .file(
             "compose.test.yaml",
@@ -165,7 +172,7 @@ fn every_block_of_yaml_is_valid() {
             let comment = block.text.lines().all(|line| line.starts_with('#'));
             match block.info.as_str() {
                 "yaml" if comment => {}
-                "yaml" if block.text.starts_with("compose:") => {
+                "yaml" if block.text.lines().any(|line| line.starts_with("compose:")) => {
                     let problems = compose_problems(&block.text);
                     wrong.extend(problems.iter().map(|problem| format!("{place}: {problem}")));
                 }
@@ -185,7 +192,7 @@ fn every_block_of_yaml_is_valid() {
                 },
                 // Of other programs.
                 "yaml github" | "yaml gitlab" | "yaml ansible" | "yaml openstack"
-                | "yaml kubernetes" | "yaml serve" => {
+                | "yaml compose" | "yaml kubernetes" | "yaml serve" => {
                     let read: Result<Vec<Value>, _> = serde_saphyr::from_multiple(&block.text);
                     if let Err(error) = read {
                         wrong.push(format!("{place}: {error}"));
@@ -228,7 +235,7 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 24] = [
+    const KNOWN: [&str; 25] = [
         "diff",
         "text output",
         "clojure",
@@ -236,6 +243,7 @@ fn every_block_says_what_it_is() {
         "yaml",
         "yaml github",
         "yaml gitlab",
+        "yaml compose",
         "yaml ansible",
         "yaml openstack",
         "yaml kubernetes",
