@@ -74,7 +74,7 @@ fn lost_data_is_not_blamed_on_a_finished_job() {
         .prints("404");
 }
 
-/// `web` uses `db`, and yet keeps data of its own: it saves `/www/tmp` in its volume only when it is asked to stop.
+/// `web` uses `db`, and yet keeps data of its own: it saves `/memory` in its volume only when it is asked to stop.
 #[test]
 #[ignore = "needs compose, curl"]
 fn client_with_a_volume_is_killed_before_a_stop_can_save_its_data() {
