@@ -1,10 +1,11 @@
-//! The arguments and the output of the helper's modes `copy`, `describe` and `clear`.
+//! The arguments and the output of the helper's modes that work on copies.
 
 // The program reads what the library writes, and the reverse.
 #![allow(dead_code)]
 
 use std::fmt;
-use std::path::PathBuf;
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
 
 /// The name of the copy of a single file, below [`Transfer::to`].
 pub const SINGLE_FILE: &str = "file";
@@ -99,6 +100,8 @@ pub enum Report {
     CaseMatters(usize),
     /// The next of the parts of the transfer with this index.
     Part(usize, Shape),
+    /// The result of [`digest_file`] for the file with this index.
+    Digest(usize, u64),
     Progress {
         done: u64,
         total: u64,
@@ -128,6 +131,7 @@ impl Report {
             (Some("EmptyDirectory"), &[index]) => Self::Part(index as usize, Shape::EmptyDirectory),
             (Some("Directory"), &[index]) => Self::Part(index as usize, Shape::Directory),
             (Some("File"), &[index]) => Self::Part(index as usize, Shape::File),
+            (Some("digest"), &[index, digest]) => Self::Digest(index as usize, digest),
             (Some("progress"), &[done, total]) => Self::Progress { done, total },
             (Some("too-large"), &[total, free, largest]) => Self::TooLarge {
                 total,
@@ -155,7 +159,36 @@ impl fmt::Display for Report {
             Self::Declined(index) => write!(f, "declined {index}"),
             Self::CaseMatters(index) => write!(f, "case-matters {index}"),
             Self::Part(index, shape) => write!(f, "{shape:?} {index}"),
+            Self::Digest(index, digest) => write!(f, "digest {index} {digest}"),
             Self::Done => f.write_str("done"),
         }
+    }
+}
+
+/// The FNV-1a hash of the content of a file, or of the target of a link. None if it is neither, or cannot be read.
+pub fn digest_file(path: &Path) -> Option<u64> {
+    const START: u64 = 0xcbf2_9ce4_8422_2325;
+    const PRIME: u64 = 0x0100_0000_01b3;
+    let add = |digest: u64, bytes: &[u8]| {
+        bytes.iter().fold(digest, |digest, byte| {
+            (digest ^ u64::from(*byte)).wrapping_mul(PRIME)
+        })
+    };
+    if let Ok(target) = std::fs::read_link(path) {
+        return Some(add(!START, target.as_os_str().as_encoded_bytes()));
+    }
+    if !path.is_file() {
+        return None;
+    }
+    let mut reader = BufReader::new(std::fs::File::open(path).ok()?);
+    let mut digest = START;
+    loop {
+        let bytes = reader.fill_buf().ok()?;
+        if bytes.is_empty() {
+            return Some(digest);
+        }
+        digest = add(digest, bytes);
+        let length = bytes.len();
+        reader.consume(length);
     }
 }

@@ -25,6 +25,8 @@ fn main() -> std::io::Result<()> {
         [_, mode, transfers @ ..] if mode == "copy" => copier::serve(transfers),
         [_, mode, paths @ ..] if mode == "describe" => copier::describe(paths),
         [_, mode, directory] if mode == "clear" => copier::clear(directory),
+        [_, mode, root, names @ ..] if mode == "digest" => copier::digest(root, names),
+        [_, mode, from, to, names @ ..] if mode == "replace" => copier::replace(from, to, names),
         _ => program::serve(),
     };
     #[cfg(not(target_os = "linux"))]

@@ -51,6 +51,9 @@ pub mod powershell;
 pub mod private;
 pub mod process;
 pub mod procfs;
+// Shared by the core and the driver `compose`, and not meant for other plugins.
+#[doc(hidden)]
+pub mod release;
 pub mod removal;
 pub mod ruby;
 pub mod scratch;

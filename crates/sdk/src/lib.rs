@@ -31,6 +31,9 @@ pub mod power_control;
 pub mod project_copy;
 mod provisioner;
 mod relay;
+// Shared by the core and the driver `compose`, and not meant for other plugins.
+#[doc(hidden)]
+pub mod releases;
 mod retry;
 mod section;
 mod services;

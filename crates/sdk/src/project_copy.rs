@@ -46,6 +46,9 @@ pub struct ServicePort {
     pub host: Vec<SocketAddr>,
     /// Who leads those addresses to the copy.
     pub publisher: Publisher,
+    /// The words of the releases that have this port. Empty if the project names no release.
+    #[doc(hidden)]
+    pub releases: Vec<Vec<String>>,
 }
 
 /// A container that has a host port.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::project_copy::ProjectCopy;
+use crate::releases::Releases;
 use crate::{Changes, Context, Result, Section, State, async_trait};
 
 /// Key of the state: the suite whose network stack the member uses, if it has none of its own.
@@ -59,6 +60,12 @@ pub enum OutputPosition {
 pub trait Services: Send + Sync {
     /// Set if the cluster is a copy of a project that the user also runs by hand.
     fn as_project_copy(&self) -> Option<&dyn ProjectCopy> {
+        None
+    }
+
+    /// Set if its services can move between releases of the project.
+    #[doc(hidden)]
+    fn as_releases(&self) -> Option<&dyn Releases> {
         None
     }
 

@@ -1,7 +1,9 @@
 //! Makes, describes and removes the copies for the private mounts of a Compose cluster.
 //!
-//! `tree` copies the files, and `file_sharing` handles sources that a laptop shares with its engine.
+//! `tree` copies the files, and `file_sharing` handles sources that a laptop shares with its engine. `code`
+//! moves a copy to another release.
 
+mod code;
 mod file_sharing;
 mod tree;
 
@@ -11,6 +13,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+pub use self::code::{digest, replace};
 use self::file_sharing::{RootFiles, Traits};
 use self::tree::{Copier, Reporter, if_exists};
 use crate::copy_protocol::{Report, SINGLE_FILE, Shape, Sharing, Transfer};

@@ -14,9 +14,10 @@ use super::project::Project;
 use crate::encoding::hex;
 use crate::files::locate;
 use crate::private;
+use crate::tasks::block_on_own_thread;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 5;
+const FORMAT: u32 = 6;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {
@@ -27,6 +28,15 @@ struct Entry {
 
 /// The outline of `project`, whose paths are relative to `root`. Blocks while Compose runs.
 pub fn read_outline(project: &Project, root: &Path) -> Result<Outline> {
+    read_outline_of_release(project, root, root)
+}
+
+/// Like [`read_outline`]. The cache is that of `working_tree`, so nothing is written to `root`.
+pub(super) fn read_outline_of_release(
+    project: &Project,
+    root: &Path,
+    working_tree: &Path,
+) -> Result<Outline> {
     for file in project.files.iter().chain(&project.env_file) {
         if !locate(file, root).exists() {
             let message = format!("the file {file} does not exist");
@@ -37,8 +47,11 @@ pub fn read_outline(project: &Project, root: &Path) -> Result<Outline> {
             return Err(error);
         }
     }
-    let name = hash(&(&project.files, &project.profiles, &project.environment));
-    let path = root.join(format!(".kitchen/compose/{}.json", &name[..16]));
+    let mut name = hash(&(&project.files, &project.profiles, &project.environment));
+    if root != working_tree {
+        name = hash(&(name, root.to_string_lossy()));
+    }
+    let path = working_tree.join(format!(".kitchen/compose/{}.json", &name[..16]));
     let inputs = hash_inputs(project, root, &|name| std::env::var(name).ok());
     let entry = std::fs::read(&path).ok();
     let entry = entry.and_then(|bytes| serde_json::from_slice::<Entry>(&bytes).ok());
@@ -61,19 +74,11 @@ pub fn read_outline(project: &Project, root: &Path) -> Result<Outline> {
     Ok(outline)
 }
 
-/// Runs on a thread of its own, because the caller may or may not be inside a runtime.
 fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
-    let ask = || {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
-        runtime.block_on(async {
-            let (model, _) = Program::find().await?.resolve(project, root).await?;
-            Outline::from_model(&model)
-        })
-    };
-    std::thread::scope(|scope| scope.spawn(ask).join())
-        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    block_on_own_thread(async || {
+        let (model, _) = Program::find().await?.resolve(project, root).await?;
+        Outline::from_model(&model)
+    })
 }
 
 /// The names in the `environment` of `project` that occur in none of its files.

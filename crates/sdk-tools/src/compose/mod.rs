@@ -11,6 +11,7 @@ mod outline;
 mod ports;
 mod program;
 mod project;
+mod release;
 mod storage;
 
 pub use cache::{read_outline, unused_variables};
@@ -22,6 +23,7 @@ pub use outline::{Dependency, Lifetime, Outline, Service};
 pub use ports::Port;
 pub use program::Program;
 pub use project::Project;
+pub use release::ProjectRelease;
 #[doc(hidden)]
 pub use storage::Storage;
 

@@ -112,6 +112,9 @@ pub struct Dependency {
     pub needs_health: bool,
     /// Whether `compose restart` of that service also restarts this one.
     pub shares_restarts: bool,
+    /// Whether it must have ended with exit code 0.
+    #[serde(default)]
+    pub needs_completion: bool,
 }
 
 impl Outline {
@@ -161,6 +164,60 @@ impl Outline {
     pub fn service_of(&self, suite: &str) -> Option<&Service> {
         let found = self.members().find(|(_, member)| *member == suite);
         found.map(|(service, _)| service)
+    }
+
+    /// The services that `service` needs, also through others.
+    pub fn list_dependencies(&self, service: &Service) -> Vec<&Service> {
+        let mut found: Vec<&Service> = Vec::new();
+        let mut pending: Vec<&Dependency> = service.dependencies.iter().collect();
+        while let Some(dependency) = pending.pop() {
+            let is_meant = |other: &&Service| other.name == dependency.service;
+            if !found.iter().any(is_meant)
+                && let Some(next) = self.services.iter().find(is_meant)
+            {
+                found.push(next);
+                pending.extend(&next.dependencies);
+            }
+        }
+        found
+    }
+
+    /// Whether `service` starts only after `job` has completed, also through others.
+    pub fn waits_for(&self, service: &Service, job: &str) -> bool {
+        let mut all = self.list_dependencies(service).into_iter().chain([service]);
+        all.any(|waiting| {
+            let mut dependencies = waiting.dependencies.iter();
+            dependencies.any(|dependency| dependency.needs_completion && dependency.service == job)
+        })
+    }
+
+    /// Adds the services and replicas that only `other` has.
+    pub fn add_missing(&mut self, other: Self) {
+        for mut service in other.services {
+            service
+                .members
+                .retain(|member| self.service_of(member).is_none());
+            match self
+                .services
+                .iter_mut()
+                .find(|own| own.name == service.name)
+            {
+                Some(own) => own.members.extend(service.members),
+                None => self.services.push(service),
+            }
+        }
+    }
+
+    /// Gives the first replica of each service the name that it has in `other`, so that it stays one member if
+    /// the number of replicas changes.
+    pub fn align_with(&mut self, other: &Self) {
+        for service in &mut self.services {
+            let same = other.services.iter().find(|same| same.name == service.name);
+            let name = same.and_then(|same| same.members.first());
+            if let Some((own, name)) = service.members.first_mut().zip(name) {
+                own.clone_from(name);
+            }
+        }
     }
 }
 
@@ -238,6 +295,7 @@ fn read_dependencies(service: &Value) -> Vec<Dependency> {
             service: name.clone(),
             needs_health: keys["condition"] == "service_healthy",
             shares_restarts: keys["restart"] == true,
+            needs_completion: keys["condition"] == "service_completed_successfully",
         })
         .collect()
 }

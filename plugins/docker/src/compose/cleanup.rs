@@ -10,6 +10,7 @@ use bollard::models::Volume;
 use super::explain::PROJECT_LABEL;
 use super::isolation::{project_name, resource_name};
 use super::mounts::workstation;
+use super::releases::notes;
 use super::stored_file::file_path;
 use crate::containers::volumes::{list_volumes, remove_volumes};
 use crate::containers::{find, labels, orphans, remove};
@@ -53,6 +54,7 @@ pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) ->
     let prefix = resource_name(&cx.identity, "");
     let filter = HashMap::from([("name".to_owned(), vec![prefix.clone()])]);
     remove_volumes(engine, cx, &filter, |name| name.starts_with(&prefix)).await?;
+    remove_if_exists(&notes::file_path(cx))?;
     Ok(remove_if_exists(&file_path(cx))?)
 }
 

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk::{Error, ErrorKind, Health, Result};
 use banquet_sdk_tools::compose::{Lifetime, NOT_STARTED};
 use banquet_sdk_tools::tasks::join_all;
 use serde_json::Value;
@@ -12,12 +12,19 @@ use tokio::time::Instant;
 
 use super::explain::StartError;
 use super::health::{Subject, find_culprit, settle};
+use super::isolation::container_name;
+use super::resolved::Resolved;
 use super::shared::{Outcome, Queue};
 use super::stack::Stack;
-use super::{cleanup, output};
+use super::{cleanup, names, output};
 
 /// Creates the member of `stack.cx`, unless an earlier request has done it.
-pub async fn create(stack: &Stack<'_>, subject: Subject, limit: Duration) -> Result<()> {
+pub async fn create(
+    stack: &Stack<'_>,
+    resolved: &Resolved,
+    subject: Subject,
+    limit: Duration,
+) -> Result<()> {
     let suite = &stack.cx.identity.suite;
     let mut queue = stack.cluster.queue.lock().await;
     if !queue.results.contains_key(suite) {
@@ -26,7 +33,7 @@ pub async fn create(stack: &Stack<'_>, subject: Subject, limit: Duration) -> Res
         }
         let instance = stack.cx.identity.instance.clone();
         queue.instances.insert(suite.clone(), instance);
-        create_pending(stack, &mut queue, limit).await?;
+        create_pending(stack, resolved, &mut queue, limit).await?;
     }
     let outcome = queue.results.remove(suite);
     drop(queue);
@@ -39,9 +46,13 @@ pub async fn create(stack: &Stack<'_>, subject: Subject, limit: Duration) -> Res
     result
 }
 
-async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -> Result<()> {
+async fn create_pending(
+    stack: &Stack<'_>,
+    resolved: &Resolved,
+    queue: &mut Queue,
+    limit: Duration,
+) -> Result<()> {
     let (cx, engine) = (stack.cx, stack.engine);
-    let resolved = stack.cluster.resolved(cx, stack.project).await?;
     for warning in &resolved.warnings {
         cx.note(format!("warning of Compose: {warning}")).await;
     }
@@ -55,7 +66,7 @@ async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -
     let subjects: Vec<Subject> = queue.pending.iter().map(subject).collect();
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
     let result = match stack
-        .define(&resolved, queue.instances.clone(), &members, |_| {})
+        .define(resolved, queue.instances.clone(), &members, |_| {})
         .await
     {
         Ok(model) => start(stack, &model, &subjects, &["--no-recreate"], limit).await,
@@ -114,6 +125,21 @@ pub async fn start(
 ) -> Result<(), StartError> {
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
     stack.build(model, &members).await?;
+    start_built(stack, model, subjects, options, limit).await
+}
+
+/// Like [`start`], with the images as they are.
+pub async fn start_built(
+    stack: &Stack<'_>,
+    model: &Value,
+    subjects: &[Subject],
+    options: &[&str],
+    limit: Duration,
+) -> Result<(), StartError> {
+    let members: Vec<&str> = subjects
+        .iter()
+        .map(|subject| subject.suite.as_str())
+        .collect();
     let deadline = Instant::now() + limit;
     if let Err(failure) = stack.up(model, &members, options, limit).await {
         // An error with advice has a cause outside of the services.
@@ -126,4 +152,34 @@ pub async fn start(
             .unwrap_or(failure));
     }
     settle(stack.engine, subjects, deadline).await
+}
+
+/// Replaces the running containers that are still in the network stack of the old container of `owner`.
+pub async fn restart_sidecars(
+    stack: &Stack<'_>,
+    model: &Value,
+    owner: &Subject,
+    is_done: impl Fn(&str) -> bool,
+    limit: Duration,
+) -> Result<()> {
+    let mut sidecars = Vec::new();
+    for name in names::sidecars(model, &owner.suite) {
+        let sidecar = Subject {
+            suite: name.into(),
+            container: container_name(&stack.cx.identity, name),
+            ..owner.clone()
+        };
+        if !is_done(name)
+            && matches!(
+                sidecar.health(stack.engine).await?,
+                Health::Ready | Health::NotReady(_)
+            )
+        {
+            sidecars.push(sidecar);
+        }
+    }
+    if !sidecars.is_empty() {
+        start(stack, model, &sidecars, &["--force-recreate"], limit).await?;
+    }
+    Ok(())
 }

@@ -7,6 +7,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::PowerControl;
+use banquet_sdk::releases::Release;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
     PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status,
@@ -133,9 +134,9 @@ impl Driver for Compose {
     }
 
     async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        let (settings, cluster): (Settings, _) = (cx.config()?, self.services.clusters.get(cx));
+        let cluster = self.services.clusters.get(cx);
         // Compose and its files are checked before anything is recorded.
-        let resolved = cluster.resolved(cx, settings.project(cx)?).await?;
+        let resolved = cluster.resolved(cx, &Release::read_words(state)).await?;
         member::announce(
             &self.services.engine(cx, state).await?,
             cx,
@@ -160,11 +161,12 @@ impl Driver for Compose {
             self.services.clusters.get(cx),
         );
         let project = settings.project(cx)?;
-        let resolved = cluster.resolved(cx, project).await?;
+        let resolved = cluster.resolved(cx, &Release::read_words(state)).await?;
         member::announce(&engine, cx, &resolved, state)?;
         let stack = self.services.stack(cx, &engine, &cluster, project);
         let creating = creation::create(
             &stack,
+            &resolved,
             member::subject(cx, state)?,
             settings.start_timeout(),
         );

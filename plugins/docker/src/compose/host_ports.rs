@@ -44,6 +44,22 @@ pub fn list_ports(outline: &Outline, publishes: bool) -> Vec<ServicePort> {
     ports
 }
 
+/// Adds the ports of the release with these `words` to those of other releases.
+pub fn add_release(ports: &mut Vec<ServicePort>, added: Vec<ServicePort>, words: &[String]) {
+    for mut port in added {
+        let is_same = |other: &&mut ServicePort| {
+            (&other.suite, other.port, other.is_udp, &other.host)
+                == (&port.suite, port.port, port.is_udp, &port.host)
+        };
+        if let Some(known) = ports.iter_mut().find(is_same) {
+            known.releases.push(words.into());
+        } else {
+            port.releases.push(words.into());
+            ports.push(port);
+        }
+    }
+}
+
 /// `localhost` can mean either family, so a port of 127.0.0.1 needs that of ::1 too.
 fn loopback_addresses(written: Option<IpAddr>) -> Vec<IpAddr> {
     match written {

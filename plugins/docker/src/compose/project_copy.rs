@@ -24,10 +24,18 @@ pub struct ComposeCopy(pub Docker);
 impl ProjectCopy for ComposeCopy {
     fn ports(&self, cx: &Context) -> Result<Vec<ServicePort>> {
         let settings: Settings = cx.config()?;
-        Ok(host_ports::list_ports(
-            &settings.outline(cx)?,
-            settings.policy(cx)?.options.publishes_ports,
-        ))
+        let project = settings.project(cx)?;
+        let publishes = settings.policy(cx)?.options.publishes_ports;
+        let releases = settings.list_releases(cx);
+        if releases.is_empty() {
+            return Ok(host_ports::list_ports(&settings.outline(cx)?, publishes));
+        }
+        let mut ports = Vec::new();
+        for named in releases {
+            let own = host_ports::list_ports(&named.read_outline(project, &cx.root)?, publishes);
+            host_ports::add_release(&mut ports, own, &named.release.words);
+        }
+        Ok(ports)
     }
 
     async fn find_port_owner(&self, cx: &Context, host_port: u16) -> Result<Option<PortOwner>> {
@@ -79,13 +87,25 @@ impl ProjectCopy for ComposeCopy {
         let engine = self.0.connect(&docker_context(cx), state).await.ok();
         let outline = settings.outline(cx).unwrap_or_default();
         let (project, policy) = (settings.project(cx)?, settings.policy(cx)?);
-        let variables = banquet_sdk_tools::process::variables().chain(project.environment.clone());
+        let releases = settings.list_releases(cx);
+        let variables = banquet_sdk_tools::process::variables()
+            .chain(project.environment.clone())
+            .chain(
+                releases
+                    .iter()
+                    .flat_map(|named| named.release.variables.clone()),
+            );
+        let other_files = releases.iter().flat_map(|named| {
+            let files = named.project.files.iter();
+            files.map(|file| locate(file, &named.release.root))
+        });
         let of_engine = engine.map(|engine| engine_variables(&self.0.shared.engines, &engine, cx));
         let redirection = wrapper::Redirection {
             files: project
                 .files
                 .iter()
                 .map(|it| locate(it, &cx.root))
+                .chain(other_files)
                 .collect(),
             env_files: project.list_env_files(&cx.root),
             known_variables: variables

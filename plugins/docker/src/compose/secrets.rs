@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::list_assignments;
+use banquet_sdk_tools::compose::{ProjectRelease, list_assignments};
 use banquet_sdk_tools::text;
 use serde_json::{Value, json};
 
@@ -35,14 +35,15 @@ pub fn list_variables(model: &Value) -> impl Iterator<Item = (&str, String)> {
 }
 
 /// A tree in which the masker finds secrets by their names. Those that are certain get the name `secret`.
-pub fn list_candidates(cx: &Context, model: &Value) -> Result<Value> {
+pub fn list_candidates(cx: &Context, origin: &ProjectRelease, model: &Value) -> Result<Value> {
     let settings: Settings = cx.config()?;
-    let project = settings.project(cx)?;
+    let project = &origin.project;
     let mut certain = settings.masked.clone();
     certain.extend(
         entries(&model["secrets"]).filter_map(|(_, secret)| read_text(&secret["environment"])),
     );
-    let mut named = list_assignments(project, &cx.root);
+    let mut named = list_assignments(project, &origin.release.root);
+    named.extend(origin.release.variables.clone());
     named.extend(
         certain
             .iter()

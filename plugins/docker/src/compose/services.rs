@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::project_copy::ProjectCopy;
+use banquet_sdk::releases::{Release, Releases};
 use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Services, State};
-use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::compose::{Project, ProjectRelease};
 use serde_json::Value;
 
-use super::health::Subject;
 use super::isolation::{container_name, escape};
 use super::project_copy::ComposeCopy;
+use super::resolved::Resolved;
 use super::settings::{Settings, Update, docker_context, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::Stack;
@@ -72,7 +74,26 @@ impl ComposeServices {
             helpers: &self.reach().helpers,
             cluster,
             project,
+            is_upgrade: false,
         }
+    }
+
+    /// Those of the working tree, which is `current`, and of the other releases.
+    async fn list_variables(&self, cx: &Context, current: Arc<Resolved>) -> Result<Value> {
+        let mut all = vec![current];
+        for other in cx.config::<Settings>()?.list_releases(cx) {
+            if !other.release.words.is_empty() {
+                all.push(
+                    self.clusters
+                        .get(cx)
+                        .resolved(cx, &other.release.words)
+                        .await?,
+                );
+            }
+        }
+        all.iter()
+            .map(|resolved| secrets::list_candidates(cx, &resolved.origin, &resolved.model))
+            .collect()
     }
 }
 
@@ -80,6 +101,10 @@ impl ComposeServices {
 impl Services for ComposeServices {
     fn as_project_copy(&self) -> Option<&dyn ProjectCopy> {
         Some(&self.copy)
+    }
+
+    fn as_releases(&self) -> Option<&dyn Releases> {
+        Some(self)
     }
 
     async fn health(&self, cx: &Context, state: &State) -> Result<Health> {
@@ -122,17 +147,22 @@ impl Services for ComposeServices {
 
     async fn update(&self, cx: &Context, state: &mut State, section: &Section) -> Result<Changes> {
         let (settings, update): (Settings, Update) = (cx.config()?, section.written().parse()?);
-        let mut project = settings.project(cx)?.clone();
+        let mut origin = settings.find_release(cx, &Release::read_words(state))?;
         let variables = update
             .environment
             .iter()
             .filter(|(name, _)| !configures_compose(name));
-        project
+        origin
+            .project
             .environment
             .extend(variables.map(|(name, value)| (name.clone(), value.0.clone())));
         let (engine, cluster) = (self.engine(cx, state).await?, self.clusters.get(cx));
+        let project = Project {
+            environment: origin.project.environment.clone(),
+            ..settings.project(cx)?.clone()
+        };
         let stack = self.stack(cx, &engine, &cluster, &project);
-        let updating = update_member(&stack, &settings, &update, state);
+        let updating = update_member(&stack, origin, &settings, &update, state);
         let changes = cx.bounded("updating the service", updating).await?;
         self.startup(&engine, cx).record_image_ports(state).await?;
         member::record_addresses(&engine, self.reach(), cx, state).await?;
@@ -163,19 +193,19 @@ impl Services for ComposeServices {
     }
 
     async fn variables(&self, cx: &Context) -> Result<Value> {
-        let settings: Settings = cx.config()?;
-        if let Some(model) = read_file(cx)? {
-            return secrets::list_candidates(cx, &model);
-        }
-        let cluster = self.clusters.get(cx);
-        let resolved = cluster.resolved(cx, settings.project(cx)?).await?;
-        secrets::list_candidates(cx, &resolved.model)
+        let Some(model) = read_file(cx)? else {
+            return self
+                .list_variables(cx, self.clusters.get(cx).resolved(cx, &[]).await?)
+                .await;
+        };
+        let current = cx.config::<Settings>()?.find_release(cx, &[])?;
+        secrets::list_candidates(cx, &current, &model)
     }
 
     async fn variables_after_update(&self, cx: &Context) -> Result<Value> {
-        let (settings, cluster): (Settings, _) = (cx.config()?, self.clusters.get(cx));
-        let resolved = cluster.resolve(cx, settings.project(cx)?).await?;
-        secrets::list_candidates(cx, &resolved.model)
+        let current = cx.config::<Settings>()?.find_release(cx, &[])?;
+        self.list_variables(cx, self.clusters.get(cx).resolve(cx, current).await?)
+            .await
     }
 }
 
@@ -189,6 +219,7 @@ fn configures_compose(name: &str) -> bool {
 
 async fn update_member(
     stack: &Stack<'_>,
+    origin: ProjectRelease,
     settings: &Settings,
     update: &Update,
     state: &mut State,
@@ -204,7 +235,8 @@ async fn update_member(
         old.health(engine).await?,
         Health::Ready | Health::NotReady(_)
     );
-    let resolved = stack.cluster.resolve(cx, stack.project).await?;
+    let resolved = stack.cluster.resolve(cx, origin).await?;
+    stack.cluster.keep_update(suite, resolved.clone());
     state.remove(member::RECREATED);
     member::record_resources(cx, &resolved, state)?;
     state.checkpoint()?;
@@ -229,25 +261,7 @@ async fn update_member(
     } else if new_id == old_id {
         return Ok(Changes::Unchanged);
     }
-    // They are still in the network stack of the old container.
-    let mut sidecars = Vec::new();
-    for name in names::sidecars(&model, suite) {
-        let container = container_name(&cx.identity, name);
-        let sidecar = Subject {
-            suite: name.into(),
-            container,
-            ..subjects[0].clone()
-        };
-        if matches!(
-            sidecar.health(engine).await?,
-            Health::Ready | Health::NotReady(_)
-        ) {
-            sidecars.push(sidecar);
-        }
-    }
-    if !sidecars.is_empty() {
-        creation::start(stack, &model, &sidecars, &["--force-recreate"], limit).await?;
-    }
+    creation::restart_sidecars(stack, &model, &subjects[0], |_| false, limit).await?;
     Ok(Changes::Changed(vec![format!("recreated {suite}")]))
 }
 

@@ -7,7 +7,10 @@ use std::time::Duration;
 use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::project_copy::AWAITED_EXIT;
 use banquet_sdk::{Context, Error, Result, Section};
-use banquet_sdk_tools::compose::{CopyOptions, Outline, Project, Service, read_outline};
+use banquet_sdk_tools::compose::{
+    CopyOptions, Outline, Project, ProjectRelease, Service, read_outline,
+};
+use banquet_sdk_tools::release::find_release;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -43,6 +46,9 @@ struct Variant {
     project: Project,
     #[serde(default)]
     copy: CopyOptions,
+    /// The working tree, and the releases that the file names. Empty if it has no use for any.
+    #[serde(default)]
+    releases: Vec<ProjectRelease>,
 }
 
 /// Settings of the provisioner `compose`.
@@ -78,12 +84,33 @@ impl Settings {
         Ok(&self.variant(cx)?.project)
     }
 
+    /// The services of the working tree, and those that only other releases have.
     pub fn outline(&self, cx: &Context) -> Result<Outline> {
-        read_outline(self.project(cx)?, &cx.root)
+        let project = self.project(cx)?;
+        let mut outline = read_outline(project, &cx.root)?;
+        for other in self.list_releases(cx) {
+            outline.add_missing(other.read_outline(project, &cx.root)?);
+        }
+        Ok(outline)
+    }
+
+    pub fn list_releases(&self, cx: &Context) -> &[ProjectRelease] {
+        self.variant(cx).map_or(&[], |variant| &variant.releases)
+    }
+
+    /// `kitchen step` can name a release that the file does not.
+    pub fn find_release(&self, cx: &Context, words: &[String]) -> Result<ProjectRelease> {
+        let mut known = self.list_releases(cx).iter();
+        match known.find(|named| named.release.words == words) {
+            Some(named) => Ok(named.clone()),
+            None => {
+                ProjectRelease::new(find_release(words, &cx.root)?, self.project(cx)?, &cx.root)
+            }
+        }
     }
 
     pub fn policy(&self, cx: &Context) -> Result<Policy> {
-        let Variant { project, copy } = self.variant(cx)?;
+        let Variant { project, copy, .. } = self.variant(cx)?;
         Ok(Policy {
             options: copy.clone(),
             directory: project.directory(&cx.root),

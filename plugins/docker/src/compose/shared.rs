@@ -4,23 +4,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Line, Result};
-use banquet_sdk_tools::compose::{Outline, Program, Project};
-use serde_json::Value;
+use banquet_sdk_tools::compose::{Program, ProjectRelease};
 use tokio::sync::OnceCell;
 
 use super::health::Subject;
-use super::mounts::rewrite::replace_networks;
-use super::secrets;
+use super::resolved::Resolved;
 use super::settings::Settings;
 use crate::engine::client::lock;
-
-/// The user's project as Compose reads it.
-#[derive(Debug)]
-pub struct Resolved {
-    pub model: Value,
-    pub outline: Outline,
-    pub warnings: Vec<String>,
-}
 
 /// The members whose creation was announced, and the results that wait for their members.
 #[derive(Debug, Default)]
@@ -38,10 +28,14 @@ pub struct Outcome {
     pub output: Vec<Line>,
 }
 
+type SharedProject = Arc<OnceCell<Arc<Resolved>>>;
+
 #[derive(Debug, Default)]
 pub struct Cluster {
     program: OnceCell<Program>,
-    resolved: OnceCell<Arc<Resolved>>,
+    /// By the words of the release.
+    resolved: Mutex<HashMap<Vec<String>, SharedProject>>,
+    updates: Mutex<HashMap<String, Arc<Resolved>>>,
     /// Locked while Compose creates members.
     pub queue: tokio::sync::Mutex<Queue>,
     /// Locked while the stored file is changed.
@@ -53,24 +47,38 @@ impl Cluster {
         self.program.get_or_try_init(Program::find).await
     }
 
-    /// The project as the configuration has it. It is read once in a run.
-    pub async fn resolved(&self, cx: &Context, project: &Project) -> Result<Arc<Resolved>> {
-        let resolve = || async { self.resolve(cx, project).await.map(Arc::new) };
-        self.resolved.get_or_try_init(resolve).await.cloned()
+    /// The project of the release with these `words`. It is read once in a run.
+    pub async fn resolved(&self, cx: &Context, words: &[String]) -> Result<Arc<Resolved>> {
+        let cell = lock(&self.resolved)
+            .entry(words.into())
+            .or_default()
+            .clone();
+        let resolve = || async {
+            self.resolve(cx, cx.config::<Settings>()?.find_release(cx, words)?)
+                .await
+        };
+        cell.get_or_try_init(resolve).await.cloned()
     }
 
-    pub async fn resolve(&self, cx: &Context, project: &Project) -> Result<Resolved> {
-        let program = self.program().await?;
-        let (mut model, warnings) = program.resolve(project, &cx.root).await?;
-        let values = program.read_secrets(project, &cx.root, &model).await?;
-        secrets::store_values(&mut model, values);
-        replace_networks(&mut model, &cx.config::<Settings>()?.policy(cx)?);
-        let outline = Outline::from_model(&model)?;
-        Ok(Resolved {
-            model,
-            outline,
-            warnings,
-        })
+    /// Like [`Self::resolved`], for files that a step may have changed.
+    pub async fn resolve_again(&self, cx: &Context, words: &[String]) -> Result<Arc<Resolved>> {
+        lock(&self.resolved).remove(words);
+        self.resolved(cx, words).await
+    }
+
+    pub async fn resolve(&self, cx: &Context, origin: ProjectRelease) -> Result<Arc<Resolved>> {
+        Ok(Arc::new(
+            Resolved::read(self.program().await?, cx, origin).await?,
+        ))
+    }
+
+    /// Keeps the project with the variables of a converge of `suite`, until that converge is reviewed.
+    pub fn keep_update(&self, suite: &str, resolved: Arc<Resolved>) {
+        lock(&self.updates).insert(suite.into(), resolved);
+    }
+
+    pub fn take_update(&self, suite: &str) -> Option<Arc<Resolved>> {
+        lock(&self.updates).remove(suite)
     }
 }
 

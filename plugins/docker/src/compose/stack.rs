@@ -1,10 +1,12 @@
 //! Writes the isolated Compose file of a cluster, and calls Compose on it.
 
 use std::collections::{BTreeMap, HashSet};
-use std::time::Duration;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use banquet_sdk::{Context, Error, Identity, Result, Stdin};
-use banquet_sdk_tools::compose::{Outline, Project};
+use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::{private, process};
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -12,13 +14,18 @@ use tokio::process::Command;
 use super::explain::{self, StartError};
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
 use super::mounts::copies::Copies;
+use super::mounts::file_helper::FileHelper;
 use super::mounts::placement::Placement;
 use super::mounts::policy::Policy;
 use super::mounts::rewrite::{convert_file_mounts, redirect_mounts};
 use super::progress::Progress;
+use super::releases::fingerprint;
+use super::releases::mounted_code::{CodeMove, redirect_to_release};
+use super::releases::notes::Notes;
+use super::resolved::Resolved;
 use super::settings::{Settings, no_service};
-use super::shared::{Cluster, Resolved};
-use super::stored_file::{EXTENSION, FORMAT, file_path, read_file};
+use super::shared::Cluster;
+use super::stored_file::{EXTENSION, FORMAT, file_path, read_file, require_file};
 use super::{host_ports, images, secrets};
 use crate::engine::client::{Engine, Engines};
 use crate::helper::Helpers;
@@ -47,7 +54,10 @@ pub struct Stack<'a> {
     pub engines: &'a Engines,
     pub helpers: &'a Helpers,
     pub cluster: &'a Cluster,
+    /// That of the working tree.
     pub project: &'a Project,
+    /// Whether code follows the release, although the file names none.
+    pub is_upgrade: bool,
 }
 
 impl Stack<'_> {
@@ -62,45 +72,48 @@ impl Stack<'_> {
     ) -> Result<Value> {
         let _turn = self.cluster.file.lock().await;
         let stored = read_file(self.cx)?.unwrap_or_default();
-        for (suite, instance) in entries(&stored[EXTENSION]["instances"]) {
-            let instance = unescape(instance.as_str().unwrap_or_default());
-            instances.entry(suite.clone()).or_insert(instance);
-        }
-        let run = stored[EXTENSION]["run"].as_str();
-        let identity = Identity {
-            run: run.unwrap_or(&self.cx.identity.run).to_owned(),
-            ..self.cx.identity.clone()
-        };
-        let policy = self.cx.config::<Settings>()?.policy(self.cx)?;
+        let identity = self.recall_members(&stored, &mut instances);
+        let settings: Settings = self.cx.config()?;
+        let policy = settings.policy(self.cx)?;
         let mut copies = Copies::read(&stored);
+        let mut notes = Notes::read(self.cx)?;
         let mut private_model = self.copy_mounts(resolved, &policy, &mut copies).await?;
-        self.use_published_images(&mut private_model, &resolved.outline, members)
+        let follows_releases = self.is_upgrade || !settings.list_releases(self.cx).is_empty();
+        if follows_releases {
+            let code_move = CodeMove {
+                stack: self,
+                resolved,
+                policy: &policy,
+            };
+            code_move
+                .update_copies(members, &mut copies, &mut notes)
+                .await?;
+            redirect_to_release(&mut private_model, &resolved.origin.release, &self.cx.root);
+        }
+        let mut model = self
+            .isolate(resolved, private_model, (&identity, &instances), members)
             .await?;
         let ports = host_ports::list_ports(&resolved.outline, policy.options.publishes_ports);
-        let isolation = Isolation {
-            model: &private_model,
-            outline: &resolved.outline,
-            identity: &identity,
-            instances: &instances,
-        };
-        let mut model = isolation.apply();
         for member in members {
             let service = model["services"].get_mut(member);
-            let service = service.ok_or_else(|| no_service(self.project, member))?;
+            let service = service.ok_or_else(|| no_service(&resolved.origin.project, member))?;
             if service.get("provider").is_some() {
                 let message = format!("the service {member} has a `provider`, and no container");
                 return Err(Error::unsupported(message).hint("Put it into a profile."));
             }
             host_ports::add_published(service, member, &ports);
-            change(service);
-        }
-        for kind in ["services", "networks", "volumes"] {
-            for (name, old) in entries(&stored[kind]) {
-                if kind != "services" || !members.contains(&name.as_str()) {
-                    model[kind][name] = old.clone();
-                }
+            if follows_releases {
+                fingerprint::add_label(self, resolved, member, service).await?;
             }
+            let image = service["image"].clone();
+            change(service);
+            notes.add_job(
+                resolved,
+                member,
+                service["image"].as_str().filter(|new| image != *new),
+            );
         }
+        keep_stored_definitions(&mut model, &stored, members);
         let instances: Value = instances
             .iter()
             .map(|(suite, it)| (suite, escape(it)))
@@ -108,7 +121,70 @@ impl Stack<'_> {
         model[EXTENSION] = json!({"format": FORMAT, "run": identity.run, "instances": instances});
         copies.store(&mut model)?;
         private::replace(&file_path(self.cx), format!("{model:#}\n").as_bytes())?;
+        notes.write(self.cx)?;
         Ok(model)
+    }
+
+    /// Builds the images that `members` have in `resolved`, and returns a model with their names.
+    pub async fn build_without_defining(
+        &self,
+        resolved: &Resolved,
+        members: &[&str],
+    ) -> Result<Value> {
+        let mut instances = BTreeMap::new();
+        let identity = self.recall_members(&require_file(self.cx)?, &mut instances);
+        let model = self
+            .isolate(
+                resolved,
+                resolved.model.clone(),
+                (&identity, &instances),
+                members,
+            )
+            .await?;
+        let scratch = Scratch::of(self.cx)?;
+        let file = scratch.path().join("compose.json");
+        private::write(&file, model.to_string().as_bytes())?;
+        self.build_from(&file, &model, members).await?;
+        Ok(model)
+    }
+
+    /// Adds the stored members to `instances`, and returns the identity with the run that has created the cluster.
+    fn recall_members(&self, stored: &Value, instances: &mut BTreeMap<String, String>) -> Identity {
+        for (suite, instance) in entries(&stored[EXTENSION]["instances"]) {
+            let instance = unescape(instance.as_str().unwrap_or_default());
+            instances.entry(suite.clone()).or_insert(instance);
+        }
+        let run = stored[EXTENSION]["run"].as_str();
+        Identity {
+            run: run.unwrap_or(&self.cx.identity.run).to_owned(),
+            ..self.cx.identity.clone()
+        }
+    }
+
+    async fn isolate(
+        &self,
+        resolved: &Resolved,
+        mut model: Value,
+        (identity, instances): (&Identity, &BTreeMap<String, String>),
+        members: &[&str],
+    ) -> Result<Value> {
+        self.use_published_images(&mut model, resolved, members)
+            .await?;
+        let isolation = Isolation {
+            model: &model,
+            outline: &resolved.outline,
+            identity,
+            instances,
+        };
+        Ok(isolation.apply())
+    }
+
+    pub fn file_helper(&self) -> FileHelper<'_> {
+        FileHelper {
+            engine: self.engine,
+            helpers: self.helpers,
+            identity: &self.cx.identity,
+        }
     }
 
     /// Completes `copies`, and returns the model with mounts that lead to them.
@@ -132,6 +208,7 @@ impl Stack<'_> {
             model: &model,
             compose_has_subpaths: self.cluster.program().await?.supports_subpaths(),
             copies,
+            began: SystemTime::now(),
         };
         placement.complete(&resolved.outline).await?;
         Ok(redirect_mounts(&model, policy, copies))
@@ -141,7 +218,7 @@ impl Stack<'_> {
     async fn use_published_images(
         &self,
         model: &mut Value,
-        outline: &Outline,
+        resolved: &Resolved,
         members: &[&str],
     ) -> Result<()> {
         let limit = self.cx.config::<Settings>()?.start_timeout();
@@ -153,7 +230,7 @@ impl Stack<'_> {
                     .await
                     .is_ok()
             };
-            let is_needed = outline.members().any(|(service, member)| {
+            let is_needed = resolved.outline.members().any(|(service, member)| {
                 service.name == published.service && members.contains(&member)
             });
             if is_needed && !(published.accepts_local && exists().await) {
@@ -162,7 +239,7 @@ impl Stack<'_> {
                     .cluster
                     .program()
                     .await?
-                    .command_with_files(self.project, &self.cx.root);
+                    .command_with_files(&resolved.origin.project, &resolved.origin.release.root);
                 let arguments = [
                     "pull",
                     "--quiet",
@@ -181,6 +258,15 @@ impl Stack<'_> {
 
     /// Builds the images of `members`, each once.
     pub async fn build(&self, model: &Value, members: &[&str]) -> Result<(), StartError> {
+        self.build_from(&file_path(self.cx), model, members).await
+    }
+
+    async fn build_from(
+        &self,
+        file: &Path,
+        model: &Value,
+        members: &[&str],
+    ) -> Result<(), StartError> {
         let mut images = HashSet::new();
         for member in members {
             let service = &model["services"][member];
@@ -191,7 +277,7 @@ impl Stack<'_> {
                 let services = [*member];
                 let build = || {
                     self.run(
-                        model,
+                        (file, model),
                         &["build", "--force-rm", "--"],
                         &services,
                         BUILD_LIMIT,
@@ -225,13 +311,15 @@ impl Stack<'_> {
             arguments.push("--no-deps");
         }
         arguments.push("--");
-        let started = self.run(model, &arguments, members, limit).await;
+        let started = self
+            .run((&file_path(self.cx), model), &arguments, members, limit)
+            .await;
         started.map_err(|error| explain::failed_start(error, model, members, self.project))
     }
 
     async fn run(
         &self,
-        model: &Value,
+        (file, model): (&Path, &Value),
         arguments: &[&str],
         services: &[&str],
         limit: Duration,
@@ -243,9 +331,7 @@ impl Stack<'_> {
             .await?
             .command_for(self.project, &cx.root);
         command.args(["--project-name", &project_name(&cx.identity), "--file"]);
-        command
-            .arg(file_path(cx))
-            .envs(secrets::list_variables(model));
+        command.arg(file).envs(secrets::list_variables(model));
         self.run_on_engine(command, &[arguments, services].concat(), limit)
             .await
     }
@@ -272,5 +358,21 @@ impl Stack<'_> {
             "{what}: exit code {}{last_lines}",
             status.0
         )))
+    }
+}
+
+/// Only `members` get new definitions. The others may still use what the files no longer have.
+fn keep_stored_definitions(model: &mut Value, stored: &Value, members: &[&str]) {
+    for kind in ["services", "networks", "volumes", "configs", "secrets"] {
+        for (name, old) in entries(&stored[kind]) {
+            let is_replaced = match kind {
+                "services" => members.contains(&name.as_str()),
+                "configs" | "secrets" => !model[kind][name].is_null(),
+                _ => false,
+            };
+            if !is_replaced {
+                model[kind][name] = old.clone();
+            }
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -24,6 +25,9 @@ pub struct PrivateCopy {
     pub place: Place,
     /// The paths in it that are ready to be mounted.
     pub parts: BTreeSet<String>,
+    /// A file of the source that has changed since then may be outdated in the copy.
+    #[serde(default)]
+    pub copied_at: Option<SystemTime>,
 }
 
 /// The source of a mount.
@@ -56,6 +60,7 @@ impl Copies {
                 source,
                 place,
                 parts: BTreeSet::new(),
+                copied_at: None,
             });
         }
         copies
@@ -69,14 +74,18 @@ impl Copies {
         Ok(())
     }
 
-    /// The place of the copy of `source`, which may be a part of a larger one. An upgrade can add a copy
-    /// around an earlier one, so the innermost counts.
-    pub fn locate(&self, source: &Source) -> Option<Place> {
+    /// The copy that has `source`. An upgrade can add a copy around an earlier one, so the innermost counts.
+    pub fn find(&self, source: &Source) -> Option<&PrivateCopy> {
         let around = self
             .complete
             .iter()
             .filter(|copy| copy.source.contains(source));
-        let copy = around.max_by_key(|copy| &copy.source)?;
+        around.max_by_key(|copy| &copy.source)
+    }
+
+    /// The place of the copy of `source`, which may be a part of a larger one.
+    pub fn locate(&self, source: &Source) -> Option<Place> {
+        let copy = self.find(source)?;
         Some(copy.place.join(&copy.source.find_part(source)?))
     }
 }

@@ -9,7 +9,7 @@
 
 mod check;
 pub mod copies;
-mod file_helper;
+pub mod file_helper;
 pub mod placement;
 pub mod policy;
 mod requests;

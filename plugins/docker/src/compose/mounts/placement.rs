@@ -6,6 +6,7 @@
 //! copy goes to the workstation too.
 
 use std::path::Path;
+use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::{SINGLE_FILE, Shape, Sharing};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
@@ -37,6 +38,7 @@ pub struct Placement<'a> {
     pub model: &'a Value,
     pub compose_has_subpaths: bool,
     pub copies: &'a mut Copies,
+    pub began: SystemTime,
 }
 
 #[derive(Clone, Copy)]
@@ -279,11 +281,18 @@ impl Placement<'_> {
                 continue;
             }
             let Request { source, parts, .. } = request;
+            let earlier = self
+                .copies
+                .complete
+                .iter()
+                .find(|copy| copy.source == source);
+            let copied_at = earlier.map_or(Some(self.began), |copy| copy.copied_at);
             self.copies.complete.retain(|copy| copy.source != source);
             self.copies.complete.push(PrivateCopy {
                 source,
                 place,
                 parts,
+                copied_at,
             });
         }
         Ok(())

@@ -8,6 +8,9 @@ use super::copies::{Copies, Place};
 use super::policy::{Policy, Source, join};
 use crate::compose::isolation::{entries, escape, items, unescape};
 
+/// The kinds of files that Compose mounts, each with the directory of its default target.
+pub const FILE_KINDS: [(&str, &str); 2] = [("secrets", "/run/secrets"), ("configs", "")];
+
 /// Makes the external networks ordinary ones, unless they stay shared.
 pub fn replace_networks(model: &mut Value, policy: &Policy) {
     let is_replaced = |(key, network): &(&String, &Value)| {
@@ -36,7 +39,7 @@ pub fn replace_networks(model: &mut Value, policy: &Policy) {
 /// Compose mounts the `file` of a secret or a config. If a service can write to that file, this makes it
 /// an ordinary mount, which gets the copy.
 pub fn convert_file_mounts(model: &mut Value, policy: &Policy, copied: &[Source]) {
-    for (kind, directory) in [("secrets", "/run/secrets"), ("configs", "")] {
+    for (kind, directory) in FILE_KINDS {
         let definitions = model[kind].clone();
         let convert = |used: &Value| {
             let key = used["source"].as_str()?;
@@ -209,6 +212,7 @@ mod tests {
                 subpath: String::new(),
             },
             parts: [].into(),
+            copied_at: None,
         });
         let mounts = &redirect_mounts(&model, &policy, &copies)["services"]["a"]["volumes"];
         let found: Vec<&Value> = items(mounts).map(|mount| &mount["source"]).collect();

@@ -12,7 +12,7 @@ use super::arguments::Arguments;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Redirection {
-    /// The user's Compose files.
+    /// The user's Compose files, and then those of other releases.
     pub files: Vec<PathBuf>,
     pub env_files: Vec<PathBuf>,
     /// The hashes of the variables with which the kitchen reads those files.

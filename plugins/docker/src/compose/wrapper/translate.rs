@@ -1,5 +1,6 @@
 //! Decides what a call of `docker` or `docker-compose` does in a test.
 
+use banquet_sdk::releases::TARGET_VARIABLE;
 use serde_json::json;
 
 use super::arguments::Arguments;
@@ -74,9 +75,13 @@ impl Translator<'_> {
     pub fn compose(&self, words: &[String]) -> Translation {
         let (redirection, mut global) = (self.redirection, Arguments::parse("compose", words));
         let operands = std::mem::take(&mut global.operands);
+        // In an upgrade, the kitchen has the images already, and the user's tags must not move.
+        let is_skipped = |command: &str| {
+            self.find_upgrade_target().is_some() && ["build", "pull"].contains(&command)
+        };
         let Some((command, rest)) = operands
             .split_first()
-            .filter(|it| !FILE_COMMANDS.contains(&it.0.as_str()))
+            .filter(|it| !FILE_COMMANDS.contains(&it.0.as_str()) || is_skipped(it.0))
         else {
             return Translation::Unchanged;
         };
@@ -89,6 +94,10 @@ impl Translator<'_> {
                 .map_or(Translation::Unchanged, Translation::Refuse);
         } else if let Some(translation) = self.without_copy(command) {
             return translation;
+        } else if is_skipped(command) {
+            return Translation::Skip(format!(
+                "skipped `{command}`: the kitchen provides the images of the release"
+            ));
         }
         // At its end, Compose stops all services that it has attached to.
         if let Some((_, Some(service))) = arguments
@@ -221,11 +230,29 @@ impl Translator<'_> {
                 Some(Translation::Refuse(NO_ATTACHING.into()))
             }
             ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
+            ("up", named) if self.find_upgrade_target().is_some() => {
+                let members = if named.is_empty() {
+                    "all".into()
+                } else {
+                    named.join(", ")
+                };
+                let step = json!({
+                    "step": format!("upgrade {members}"),
+                    "to": self.find_upgrade_target(),
+                    "dependencies": !arguments.has(&["--no-deps"]),
+                });
+                Some(Translation::Steps(vec![step.to_string()]))
+            }
             _ => {
                 let action = self.find_action(command, arguments)?;
                 Some(self.plan_steps(action, arguments, &arguments.operands, true))
             }
         }
+    }
+
+    /// Set if the caller is the project's own command for an upgrade.
+    fn find_upgrade_target(&self) -> Option<Vec<String>> {
+        serde_json::from_str(self.caller.variables.get(TARGET_VARIABLE)?).ok()
     }
 
     /// The step that does the same as `command`, if the running kitchen takes steps from this caller.

@@ -1,0 +1,18 @@
+//! Finds the files of a [`Release`] that the user has named. The working tree is only read.
+//!
+//! `words` reads the name. For a commit, `export` writes its files below `.kitchen`, with the help of `git`.
+//! `mapping` relates the paths of a release to those of the working tree, and `code` lists the files that follow a
+//! release.
+
+mod code;
+mod export;
+mod git;
+mod mapping;
+#[cfg(test)]
+mod tests;
+mod words;
+
+pub use code::{Code, CodeFile, CodeReader};
+pub use export::{list_exports, remove_export};
+pub use mapping::Mapping;
+pub use words::find_release;

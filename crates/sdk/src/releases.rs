@@ -1,0 +1,156 @@
+//! Releases of the user's project, and the contract of a driver that moves services between them.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{Context, Result, Section, State, async_trait};
+
+/// Key of the state: the [words](Release::words) of the member's release. Without it, that is the working tree.
+pub const RELEASE_KEY: &str = "kitchen_release";
+
+/// Set for a project's own upgrade command: the words of its target, as a JSON list.
+pub const TARGET_VARIABLE: &str = "KITCHEN_UPGRADE_TARGET";
+
+/// The word for the working tree.
+pub const WORKING_TREE: &str = ".";
+
+/// The files and variables of one version of the project.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Release {
+    /// As the user wrote it. Empty for the working tree.
+    pub words: Vec<String>,
+    /// The counterpart of the project's directory.
+    pub root: PathBuf,
+    pub variables: BTreeMap<String, String>,
+    /// For a commit: the directory that has its whole repository.
+    pub export: Option<PathBuf>,
+}
+
+impl Release {
+    pub fn working_tree(root: &Path) -> Self {
+        Self {
+            root: root.into(),
+            ..Self::default()
+        }
+    }
+
+    /// The words that [`RELEASE_KEY`] has in `state`.
+    pub fn read_words(state: &State) -> Vec<String> {
+        let stored = state.get(RELEASE_KEY).cloned().unwrap_or_default();
+        serde_json::from_value(stored).unwrap_or_default()
+    }
+
+    /// Removes the word for the working tree, so that one release has one list of words.
+    pub fn normalize_words(mut words: Vec<String>) -> Vec<String> {
+        words.retain(|word| word != WORKING_TREE);
+        words
+    }
+
+    /// The name of the release with these words, for a sentence.
+    pub fn describe_words(words: &[String]) -> String {
+        if words.is_empty() {
+            "the working tree".into()
+        } else {
+            words.join(" ")
+        }
+    }
+
+    pub fn name(&self) -> String {
+        Self::describe_words(&self.words)
+    }
+}
+
+/// A member as one release defines it.
+#[derive(Clone, Debug, Default)]
+pub struct Definition {
+    pub suite: String,
+    /// The members that it needs, also through others.
+    pub dependencies: Vec<String>,
+}
+
+/// The members of a cluster in one release.
+#[derive(Clone, Debug, Default)]
+pub struct Layout {
+    pub members: Vec<Definition>,
+    /// See [`Services::variables`](crate::Services::variables).
+    pub variables: Value,
+}
+
+/// A member that takes part in [`Releases::deploy`].
+pub struct Participant {
+    /// The driver's context for this member.
+    pub cx: Context,
+    pub state: State,
+    /// Whether it gets a new container. Otherwise it is only started, if it is off.
+    pub is_changed: bool,
+    /// Set by the driver, also after a failure: it was stopped, started or replaced.
+    pub is_touched: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DeployOptions {
+    /// Whether the call waits until the members are ready.
+    pub waits: bool,
+    /// The jobs start when the members that do not wait for them are healthy, or else after this time.
+    pub job_delay: Option<Duration>,
+    /// Each job is killed after this time, then after twice that, and so on, until it ends by itself. Unless the
+    /// call `waits`, a job that has not succeeded by then stays off.
+    pub interruption: Option<Duration>,
+}
+
+/// See [`Services::as_releases`](crate::Services::as_releases).
+#[async_trait]
+pub trait Releases: Send + Sync {
+    /// The members that this one needs in the working tree, also through others. It must not contact a machine.
+    fn list_dependencies(&self, cx: &Context) -> Vec<String>;
+
+    /// Reads the files of `release`. The other calls use what this one has read.
+    async fn read_layout(&self, cx: &Context, release: &Release) -> Result<Layout>;
+
+    /// Builds the images of `suites`, and lists for each what differs from its container.
+    async fn compare(
+        &self,
+        cx: &Context,
+        state: &State,
+        release: &Release,
+        suites: &[String],
+    ) -> Result<BTreeMap<String, Vec<String>>>;
+
+    /// Stores the definitions and the code of `suites`, and leaves their containers alone.
+    async fn stage(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        release: &Release,
+        suites: &[String],
+    ) -> Result<()>;
+
+    /// Replaces and starts `members` in the order of their dependencies. The changed ones must be staged. A new
+    /// member must have had its `gossip`, and its `create` then only completes its state.
+    async fn deploy(
+        &self,
+        release: &Release,
+        members: &mut [Participant],
+        options: DeployOptions,
+    ) -> Result<()>;
+
+    /// Sentences about all that has stayed old, although the member was just converged with the
+    /// provisioner's `settings`, or else recreated.
+    async fn list_outdated(
+        &self,
+        cx: &Context,
+        state: &State,
+        settings: Option<&Section>,
+    ) -> Result<Vec<Outdated>>;
+}
+
+/// A part of an upgrade that has not happened.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outdated {
+    pub message: String,
+    pub help: String,
+}

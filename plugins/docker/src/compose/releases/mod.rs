@@ -1,0 +1,132 @@
+//! Moves services between releases of the project.
+//!
+//! `relocation` gives the model of a release the paths and volumes of the working tree, so that data stays. A
+//! `fingerprint` on each container tells what a release would change. `mounted_code` leads mounts to the code of the
+//! release, `deployment` replaces the containers, and `jobs` disturbs its migrations. `outdated` finds what a plain
+//! converge has left behind, with the `notes` that are stored beside the cluster's Compose file.
+
+mod deployment;
+pub mod fingerprint;
+mod jobs;
+pub mod manifest;
+pub mod mounted_code;
+pub mod notes;
+mod outdated;
+pub mod relocation;
+
+use std::collections::BTreeMap;
+
+use banquet_macros::async_trait;
+use banquet_sdk::releases::{
+    Definition, DeployOptions, Layout, Outdated, Participant, Release, Releases,
+};
+use banquet_sdk::{Context, Result, Section, State};
+use banquet_sdk_tools::compose::{Outline, Service};
+
+use super::services::ComposeServices;
+use super::settings::Settings;
+use super::{member, secrets};
+
+#[async_trait]
+impl Releases for ComposeServices {
+    fn list_dependencies(&self, cx: &Context) -> Vec<String> {
+        let outline = cx
+            .config::<Settings>()
+            .and_then(|settings| settings.outline(cx));
+        let outline = outline.unwrap_or_default();
+        let service = outline.service_of(&cx.identity.suite);
+        service.map_or_else(Vec::new, |service| list_needed_members(&outline, service))
+    }
+
+    async fn read_layout(&self, cx: &Context, release: &Release) -> Result<Layout> {
+        let resolved = self
+            .clusters
+            .get(cx)
+            .resolve_again(cx, &release.words)
+            .await?;
+        let members = resolved
+            .outline
+            .members()
+            .map(|(service, member)| Definition {
+                suite: member.into(),
+                dependencies: list_needed_members(&resolved.outline, service),
+            });
+        Ok(Layout {
+            members: members.collect(),
+            variables: secrets::list_candidates(cx, &resolved.origin, &resolved.model)?,
+        })
+    }
+
+    async fn compare(
+        &self,
+        cx: &Context,
+        state: &State,
+        release: &Release,
+        suites: &[String],
+    ) -> Result<BTreeMap<String, Vec<String>>> {
+        let settings: Settings = cx.config()?;
+        let engine = self.engine(cx, state).await?;
+        let cluster = self.clusters.get(cx);
+        let stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
+        let resolved = cluster.resolved(cx, &release.words).await?;
+        let members: Vec<&str> = suites.iter().map(String::as_str).collect();
+        let model = stack.build_without_defining(&resolved, &members).await?;
+        let mut changes = BTreeMap::new();
+        for member in members {
+            let image = model["services"][member]["image"]
+                .as_str()
+                .unwrap_or_default();
+            let differences = fingerprint::list_changes(&stack, &resolved, member, image).await?;
+            changes.insert(member.to_owned(), differences);
+        }
+        Ok(changes)
+    }
+
+    async fn stage(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        release: &Release,
+        suites: &[String],
+    ) -> Result<()> {
+        let settings: Settings = cx.config()?;
+        let engine = self.engine(cx, state).await?;
+        let cluster = self.clusters.get(cx);
+        let mut stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
+        stack.is_upgrade = true;
+        let resolved = cluster.resolved(cx, &release.words).await?;
+        member::record_resources(cx, &resolved, state)?;
+        state.checkpoint()?;
+        let members: Vec<&str> = suites.iter().map(String::as_str).collect();
+        stack
+            .define(&resolved, BTreeMap::new(), &members, |_| {})
+            .await?;
+        Ok(())
+    }
+
+    async fn deploy(
+        &self,
+        release: &Release,
+        members: &mut [Participant],
+        options: DeployOptions,
+    ) -> Result<()> {
+        deployment::deploy(self, release, members, options).await
+    }
+
+    async fn list_outdated(
+        &self,
+        cx: &Context,
+        state: &State,
+        settings: Option<&Section>,
+    ) -> Result<Vec<Outdated>> {
+        let update = settings
+            .map(|section| section.written().parse())
+            .transpose()?;
+        outdated::list_outdated(self, cx, state, update.as_ref()).await
+    }
+}
+
+fn list_needed_members(outline: &Outline, service: &Service) -> Vec<String> {
+    let services = outline.list_dependencies(service).into_iter();
+    services.flat_map(|needed| needed.members.clone()).collect()
+}

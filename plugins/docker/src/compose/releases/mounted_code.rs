@@ -1,0 +1,220 @@
+//! Gives the mounts of members the code of their release.
+//!
+//! A read-only mount gets the files of the release itself. A private copy has code and data, and other members may
+//! share it. So its code is replaced in place, as a checkout does it on a server.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use banquet_helper::copy_protocol::Report;
+use banquet_sdk::releases::Release;
+use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk_tools::compose::Storage;
+use banquet_sdk_tools::release::Mapping;
+use serde_json::{Value, json};
+
+use super::manifest::Manifest;
+use super::notes::Notes;
+use super::relocation::change_paths;
+use crate::compose::isolation::items;
+use crate::compose::mounts::copies::{Copies, Place, PrivateCopy};
+use crate::compose::mounts::policy::{Policy, Source, Treatment};
+use crate::compose::mounts::sharing::describe_source;
+use crate::compose::resolved::Resolved;
+use crate::compose::stack::Stack;
+
+/// The names for one call of the helper. They are its arguments, whose length the kernel limits.
+const NAMES_AT_ONCE: usize = 2000;
+
+/// Leads the read-only mounts of `model` to the files of `release`. A path that it lacks has local data.
+pub fn redirect_to_release(model: &mut Value, release: &Release, root: &Path) {
+    let mapping = Mapping::new(release, root);
+    change_paths(model, |path, is_read_only| {
+        Some(mapping.to_release(path)).filter(|counterpart| is_read_only && counterpart.exists())
+    });
+}
+
+/// The paths of the workstation that `member` mounts, each with whether it can write there.
+pub fn list_mounted_paths(
+    resolved: &Resolved,
+    policy: &Policy,
+    member: &str,
+) -> Vec<(Storage, PathBuf, bool)> {
+    let service = resolved.outline.service_of(member);
+    let definition = service.map_or(&Value::Null, |service| {
+        &resolved.model["services"][&service.name]
+    });
+    let mounts = items(&definition["volumes"]).filter_map(|mount| {
+        let storage = Storage::of_mount(mount, &resolved.model)?;
+        let path = policy.source(&storage)?.path()?.to_owned();
+        Some((storage, path, mount["read_only"] != true))
+    });
+    mounts.collect()
+}
+
+pub struct CodeMove<'a> {
+    pub stack: &'a Stack<'a>,
+    pub resolved: &'a Resolved,
+    pub policy: &'a Policy,
+}
+
+impl CodeMove<'_> {
+    /// Moves the copies that `members` mount to the release.
+    pub async fn update_copies(
+        &self,
+        members: &[&str],
+        copies: &mut Copies,
+        notes: &mut Notes,
+    ) -> Result<()> {
+        let mut mounted = BTreeSet::new();
+        for member in members {
+            for (storage, path, is_writable) in
+                list_mounted_paths(self.resolved, self.policy, member)
+            {
+                if is_writable {
+                    self.refuse_shared_code(&storage, &path).await?;
+                }
+                mounted.insert(Source::Path(path));
+            }
+        }
+        for copy in &mut copies.complete {
+            let is_mounted = mounted
+                .iter()
+                .any(|source| copy.source.contains(source) || source.contains(&copy.source));
+            let Some(path) = copy.source.path() else {
+                continue;
+            };
+            let name = copy.source.copy_name();
+            if !notes.code.contains_key(&name) {
+                notes
+                    .code
+                    .insert(name.clone(), self.read_first_code(copy, path).await?);
+            }
+            if is_mounted {
+                let began = SystemTime::now();
+                let target = self.resolved.read_manifest(self.stack.cx, path).await?;
+                self.move_copy(copy, path, &notes.code[&name], &target)
+                    .await?;
+                notes.code.insert(name, Manifest::clone(&target));
+                copy.copied_at = Some(began);
+            }
+        }
+        Ok(())
+    }
+
+    /// Each copy begins as one of the working tree, which may have changed since.
+    async fn read_first_code(&self, copy: &PrivateCopy, path: &Path) -> Result<Manifest> {
+        let cx = self.stack.cx;
+        let current = self.stack.cluster.resolved(cx, &[]).await?;
+        let mut manifest = Manifest::clone(&*current.read_manifest(cx, path).await?);
+        let edited = current.list_edited(cx, path, copy.copied_at).await?;
+        let names: Vec<String> = edited.into_keys().collect();
+        manifest.digests.retain(|name, _| !names.contains(name));
+        manifest
+            .digests
+            .extend(read_digests(self.stack, &copy.place, &names).await?);
+        Ok(manifest)
+    }
+
+    async fn move_copy(
+        &self,
+        copy: &PrivateCopy,
+        path: &Path,
+        before: &Manifest,
+        target: &Manifest,
+    ) -> Result<()> {
+        let cx = self.stack.cx;
+        let release = &self.resolved.origin.release;
+        let mut differing = before.list_differences(target);
+        let is_left_out = |name: &String| self.is_left_out(&path.join(name));
+        differing.retain(|name| !is_left_out(name));
+        let actual = read_digests(self.stack, &copy.place, &differing).await?;
+        let mut plan = before.plan_move(target, &actual);
+        plan.replaced.retain(|name| !is_left_out(name));
+        let described = describe_source(self.policy, &copy.source);
+        if let Some(name) = plan.written.first() {
+            let text = format!(
+                "warning: a service has written {name} in {described}, so that stays, and does not follow the release"
+            );
+            cx.note(text).await;
+        }
+        let from = Mapping::new(release, &cx.root).to_release(path);
+        let mut mounts = vec![copy.place.describe_mount("/to")];
+        if from.exists() {
+            mounts.push(json!({"Type": "bind", "Source": from.to_string_lossy(), "Target": "/from", "ReadOnly": true}));
+        }
+        for names in plan.replaced.chunks(NAMES_AT_ONCE) {
+            let arguments = [&["replace", "/from", "/to"].map(String::from), names].concat();
+            let replacing = async {
+                self.stack
+                    .file_helper()
+                    .start(mounts.clone(), &arguments)
+                    .await?
+                    .next()
+                    .await
+            };
+            let doing = format!("give {described} the code of {}", release.name());
+            replacing.await.map_err(|error| error.while_doing(doing))?;
+        }
+        Ok(())
+    }
+
+    /// Whether `shared` or `empty` keeps `path` out of the copy.
+    fn is_left_out(&self, path: &Path) -> bool {
+        let options = &self.policy.options;
+        let entries = options.shared.iter().chain(&options.empty);
+        let mut paths = entries.filter_map(|entry| self.policy.path_of_entry(entry));
+        paths.any(|entry| path.starts_with(entry))
+    }
+
+    /// The working tree is never changed, so a service that writes to it can run no other code from there.
+    async fn refuse_shared_code(&self, storage: &Storage, path: &Path) -> Result<()> {
+        let cx = self.stack.cx;
+        let release = &self.resolved.origin.release;
+        let treatment = self.policy.treatment(storage);
+        if release.root == cx.root || ![Treatment::Shared, Treatment::Listed].contains(&treatment) {
+            return Ok(());
+        }
+        let own = self.resolved.read_manifest(cx, path).await?;
+        let current = self
+            .stack
+            .cluster
+            .resolved(cx, &[])
+            .await?
+            .read_manifest(cx, path)
+            .await?;
+        let is_code =
+            |name: &String| treatment == Treatment::Shared || current.tracked.contains(name);
+        if !own.list_differences(&current).iter().any(is_code) {
+            return Ok(());
+        }
+        let described = describe_source(self.policy, &Source::Path(path.into()));
+        let message = format!(
+            "{described} has other files in {}, but the cluster shares it with your own project",
+            release.name()
+        );
+        Err(Error::new(ErrorKind::Config, message)
+            .hint("Use `mounts: private` without this path in `shared`, or mount it with `:ro`."))
+    }
+}
+
+/// The digests of those of `names` that the copy has.
+pub async fn read_digests(
+    stack: &Stack<'_>,
+    place: &Place,
+    names: &[String],
+) -> Result<BTreeMap<String, u64>> {
+    let mut digests = BTreeMap::new();
+    for names in names.chunks(NAMES_AT_ONCE) {
+        let arguments = [&["digest", "/copy"].map(String::from), names].concat();
+        let mounts = vec![place.describe_mount("/copy")];
+        let mut reports = stack.file_helper().start(mounts, &arguments).await?;
+        while let Some(report) = reports.next().await? {
+            if let Report::Digest(index, digest) = report {
+                digests.extend(names.get(index).map(|name| (name.clone(), digest)));
+            }
+        }
+    }
+    Ok(digests)
+}
