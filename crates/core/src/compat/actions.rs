@@ -51,7 +51,7 @@ conversions! {
     sleep::Sleep { length } = [Action::Sleep(length)];
     approve::Approve { question } = [Action::Approve(question)];
     exec::Exec { command, environment, expect } + forbidden = [Action::Exec { command, environment, expect }];
-    run::Run { command, cwd, environment } + reports = [Action::Run { command, cwd, environment }];
+    run::Run { command, cwd, environment } + added = [Action::Run { command, cwd, environment }];
     wait::Wait { condition, interval } + added = [Action::Wait { condition, interval }];
     heartbeat::HeartbeatStep { beat } + trust = [Action::Heartbeat(beat)];
     workload::WorkloadStep { workload } + added = [Action::Workload(workload)];

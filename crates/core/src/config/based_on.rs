@@ -135,11 +135,14 @@ fn keep_lineage(tree: &mut Map, key: &str, name: &Node) {
     list.retain(|it| it.get("name").is_some_and(|name| lineage.contains(name)));
 }
 
-fn setting<'a>(tree: &'a Map, key: &str) -> Option<&'a Node> {
+pub(super) fn setting<'a>(tree: &'a Map, key: &str) -> Option<&'a Node> {
     tree.get(KEY)?.node.get(key)
 }
 
-fn maps_in<'a>(tree: &'a mut Map, key: &str) -> impl Iterator<Item = &'a mut Map> + use<'a> {
+pub(super) fn maps_in<'a>(
+    tree: &'a mut Map,
+    key: &str,
+) -> impl Iterator<Item = &'a mut Map> + use<'a> {
     let list = match tree.get_mut(key).map(|it| &mut it.node.value) {
         Some(Value::List(list)) => &mut list[..],
         _ => &mut [],

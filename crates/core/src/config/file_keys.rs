@@ -70,7 +70,7 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     /// Variables for the Compose files. They win over those of the workstation.
     environment: ANY_MAP;
     /// With `private`, each cluster gets copies of writable paths and external volumes, and networks in place of external ones.
-    mounts: Either(&[Word("private"), Word("shared")]), default "shared";
+    mounts: Either(&[Word("private"), Word("shared")]), default "shared, or private if the file names a release";
     /// The paths, volumes and networks that stay shared, as the Compose file names them.
     shared: NAMES;
     /// The paths and volumes whose private copies start empty.
@@ -95,11 +95,16 @@ const BASED_ON: &[Key] = keys! {
     /// In place of `after`: its steps before the first fault or `destroy` run first, and must include
     /// steps with these names or texts, in this order.
     setup: List(&Text);
+    /// The release at which the cluster starts. The commands of its own steps come from there too.
+    release: RELEASE;
     /// Changes to its key `compose`.
     compose: Object(COMPOSE_KEYS);
     /// The steps that follow.
     steps: List(&STEP), required;
 };
+
+/// A git ref, a directory or `NAME=VALUE`, or a list of these.
+pub(crate) const RELEASE: Type = Type::Either(&[Type::Text, Type::List(&Type::Text)]);
 
 const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
 
@@ -112,6 +117,10 @@ const EXPLORE: &[Key] = keys! {
     url: Text;
     /// The member that runs `prepare` and the check.
     from: Text, default "the workstation";
+    /// Tests the upgrade from this release, in place of the faults: a git ref, a directory, or `NAME=VALUE`.
+    upgrade_from: RELEASE;
+    /// The project's own command for that upgrade.
+    upgrade_command: Text, default "the step `upgrade`";
     /// Time limit of the check before any fault.
     check_timeout: DURATION, default "60s";
     /// Time in which the check may fail on new machines.
@@ -146,6 +155,14 @@ const EXPLORE: &[Key] = keys! {
         fails_over: LIMIT_OR_OFF, default "10s";
         /// Whether members must end without SIGKILL.
         stops: Flag, default "true";
+        /// Whether the new release must work after an upgrade.
+        upgrades: Flag, default "true";
+        /// Whether old and new members must work together.
+        coexists: Flag, default "true if the cluster has replicas";
+        /// Whether the polite restart of a new member must lose no request.
+        drains: Flag, default "true if the cluster has replicas";
+        /// Whether the old release must work again after the new one.
+        rolls_back: Flag, default "true";
     });
     /// Known findings, which do not fail the exploration.
     accept: List(&Object(keys! {
@@ -293,6 +310,8 @@ pub(crate) const MULTISUITE: &[Key] = keys! {
     includes: NAMES, default "all";
     /// Platforms on which it is not.
     excludes: NAMES;
+    /// The release at which the cluster starts: a git ref, a directory, or variables as `NAME=VALUE`.
+    release: RELEASE, default "the working tree";
     /// The steps, in order. The first failure ends the test.
     steps: List(&STEP), required;
     /// Retries and recovery for a member that does not come up.

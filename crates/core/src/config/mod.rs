@@ -21,6 +21,7 @@ mod near_names;
 pub(crate) mod node;
 mod options;
 mod problem;
+pub(crate) mod releases;
 mod report;
 pub(crate) mod reproducer;
 mod secrets;
@@ -34,6 +35,8 @@ mod texts;
 mod yaml;
 
 use std::path::{Path, PathBuf};
+
+use banquet_sdk::releases::Release;
 
 pub use check::{Keys, items, unknown_keys};
 pub use files::Files;
@@ -97,6 +100,24 @@ pub fn survey(options: &LoadOptions) -> (Option<Config>, Vec<Problem>) {
     (Some(config), problems.list)
 }
 
+/// The suites as `release` has them, for a cluster of `current` on `platform`. Its warnings are of no use any more.
+pub(crate) fn load_release(
+    current: &Config,
+    release: &Release,
+    platform: &str,
+) -> Result<Config, Error> {
+    let options = releases::locate_files(current, release);
+    let files = files::find(&options)?;
+    let mut problems = Problems::default();
+    let (layers, failures) = layers::Layers::read(&files, &options, &mut problems);
+    if !failures.is_empty() {
+        return Err(Error { problems: failures });
+    }
+    let mut tree = layers.merged()?;
+    releases::keep_only_suites(&mut tree, platform);
+    Ok(assembled(&options, files, layers, tree, &mut problems))
+}
+
 /// A configuration of what was read; what is wrong with it goes to `problems`.
 fn assembled(
     options: &LoadOptions,
@@ -140,6 +161,7 @@ fn assembled(
         problems,
     );
     count::expand(&mut tree, &layers.sources, problems);
+    releases::settle_starts(&mut tree, &layers.sources);
     based_on::append_steps(&mut tree);
     let config = Config {
         root: options.root.clone(),

@@ -52,6 +52,13 @@ impl fmt::Debug for Problem {
 }
 
 impl Problem {
+    pub(crate) fn from_error(error: banquet_sdk::Error) -> Self {
+        Self {
+            help: Some(error.hints.join("\n")).filter(|help| !help.is_empty()),
+            ..Self::error(error.message)
+        }
+    }
+
     /// Something that stops everything.
     pub fn error(message: impl Into<String>) -> Self {
         Self {

@@ -48,7 +48,7 @@ pub(crate) fn read_single_step(
     let parsed = reader.list(std::slice::from_ref(&node)).pop();
     let members = cluster.members.iter().map(AsRef::as_ref).collect();
     let mut cast = Cast::new(&cluster.platform, members, &roles);
-    cast.changes_members = reader.changes_members;
+    cast.changes_members |= reader.changes_members;
     let refused = reader.refused;
     let step = parsed.and_then(|parsed| parsed.on(&mut cast));
     problems.list.extend(refused);

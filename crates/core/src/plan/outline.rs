@@ -25,7 +25,7 @@ fn outline_task(task: &Task) -> Outline {
         let described = MemberOutline {
             suite: member.suite.clone(),
             restarts_service: member.is_compose_service() || !member.service.start.is_empty(),
-            may_be_absent: false,
+            may_be_absent: member.comes_or_goes(),
         };
         outline.members.insert(member.name.clone(), described);
     }

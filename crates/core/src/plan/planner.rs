@@ -71,6 +71,8 @@ impl Planner<'_> {
                 && !options.keeps_machines()
                 && !subject.is_member()
                 && !options.gate
+                // The inputs of a step are read from the working tree.
+                && task.cluster.as_ref().is_none_or(|cluster| cluster.first_release().is_empty())
                 && options.reuse.unwrap_or(self.matrix.keeping.reuse);
             task.omits_cluster = command == Command::Test
                 && subject.is_member()

@@ -15,6 +15,7 @@ mod monitor;
 mod mutation;
 mod mutex;
 mod observers;
+mod releases;
 mod requests;
 mod reuse;
 mod services;

@@ -8,6 +8,7 @@ pub(crate) mod entry;
 pub(crate) use banquet_macros::async_trait;
 pub(crate) use banquet_sdk::Error;
 
+pub(crate) use crate::config::file_keys::RELEASE;
 pub(crate) use crate::config::key::{Key, key, key_names, keys};
 pub(crate) use crate::event::{Cause, EventKind};
 pub(crate) use crate::matrix::steps::Reader;

@@ -173,6 +173,12 @@ pub enum Observed {
         /// Continues the sentence "the service …".
         how: String,
     },
+    /// A step begins to move an instance to a release. `changes` is empty if it stays as it is.
+    Upgraded {
+        member: String,
+        release: String,
+        changes: Vec<String>,
+    },
     /// All steps have passed, and the verdict has read this number of entries.
     Judged {
         lines: usize,

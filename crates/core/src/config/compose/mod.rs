@@ -20,6 +20,7 @@ use super::check::items;
 use super::generated::insert;
 use super::node::{Map, Node};
 use super::problem::{Problem, Problems};
+use super::releases::list_named;
 use super::source::{Sources, Span};
 
 /// Adds the suites of the Compose project in `root`, if the tree has one. `secrets` are the names
@@ -71,6 +72,7 @@ fn read_variants(
     first_span: Span,
 ) -> Result<Vec<Variant>, Problem> {
     let common = tree.get(NAME).map(|entry| &entry.node);
+    let releases = list_named(tree, sources);
     let mut variants = Vec::new();
     for platform in items(tree, "platforms") {
         let own = platform.get(NAME);
@@ -79,6 +81,8 @@ fn read_variants(
             continue;
         };
         let (mut project, mut copy) = (Project::default(), CopyOptions::default());
+        // In a shared directory, code cannot follow a release.
+        copy.has_private_mounts = !releases.is_empty();
         for level in [common, own].into_iter().flatten() {
             key::apply(&mut project, &mut copy, level, sources)?;
         }
@@ -95,19 +99,22 @@ fn read_variants(
             let problem = Problem::error("`empty` works only on copies of the mounts");
             return Err(at_key(problem).help("Add `mounts: private`."));
         }
-        let outline = read(&project).map_err(|error| {
-            let mut problem = at_key(Problem::error(error.message));
-            problem.help = Some(error.hints.join("\n")).filter(|it| !it.is_empty());
-            problem
-        })?;
+        let outline = read(&project).map_err(|error| at_key(Problem::from_error(error)))?;
         let platform = name.to_owned();
-        variants.push(Variant {
+        let mut variant = Variant {
             platform,
             project,
             copy,
             outline,
+            releases: Vec::new(),
             span,
-        });
+        };
+        for (words, span) in &releases {
+            variant
+                .add_release(words, root)
+                .map_err(|error| Problem::from_error(error).at(sources, *span, "this release"))?;
+        }
+        variants.push(variant);
     }
     if !variants.is_empty()
         && variants

@@ -8,6 +8,7 @@ pub(super) mod heartbeat;
 pub(super) mod instance;
 pub(super) mod kind;
 pub(super) mod omissions;
+mod release;
 pub(super) mod settings;
 pub(super) mod step;
 pub(super) mod time_limit;

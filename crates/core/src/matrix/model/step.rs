@@ -249,9 +249,9 @@ impl Step {
         self.form().effect == Effect::Breaks
     }
 
-    /// Whether it sets a fault, or removes a member.
+    /// Whether it sets a fault, removes a member, or moves members to another release.
     pub(crate) fn disturbs(&self) -> bool {
-        self.form().sets_faults || self.form().removes_member
+        self.form().sets_faults || self.form().removes_member || self.form().changes_release
     }
 
     /// Whether the run decides which of its suites take part.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::config::based_on::KEY;
 use crate::config::file_keys::TOP;
-use crate::config::{Config, Node, Problem, Problems, Severity};
-use crate::matrix::model::cluster::Matrix;
+use crate::config::{Config, Node, Problem, Problems, Severity, releases};
+use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::step::{Step, StepNode};
 use crate::matrix::values::fields::Fields;
 
@@ -21,6 +21,7 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
     );
     let setup = fields.texts("setup");
     fields.take("compose");
+    fields.texts(releases::KEY);
     fields.finish("`based_on`");
     if problems
         .list
@@ -104,9 +105,25 @@ fn select(
         ));
     }
     cluster.steps.drain(after..own);
+    drop_steps_of_absent_members(cluster, after);
     cluster.by_suite = cluster.by_suite.without_index();
     matrix.instances.clone_from(&cluster.members);
     // They describe the whole test, of which this file takes a part on purpose.
     matrix.omissions.clear();
     Ok(())
+}
+
+/// The first `count` steps were written for another release, and may be about services that the first one lacks.
+fn drop_steps_of_absent_members(cluster: &mut Cluster, count: usize) {
+    let release = cluster.first_release();
+    let members = &cluster.members;
+    let is_useful = |step: &Step| {
+        let mut absent = members
+            .iter()
+            .filter(|member| !member.is_in_release(&release));
+        !absent.any(|member| step.is_on(&member.suite))
+    };
+    let added = cluster.steps.split_off(count);
+    cluster.steps.retain(|node| node.has(&is_useful));
+    cluster.steps.extend(added);
 }

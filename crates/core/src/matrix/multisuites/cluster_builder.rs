@@ -252,7 +252,7 @@ impl Builder<'_> {
             members.iter().map(|at| &*instances[*at]).collect(),
             &multisuite.roles,
         );
-        cast.changes_members = multisuite.changes_members;
+        cast.changes_members |= multisuite.changes_members;
         let steps = multisuite.steps.iter();
         let steps: Vec<_> = steps.filter_map(|it| it.on(&mut cast)).collect();
         self.problems.list.extend(cast.into_problems(self.sources));

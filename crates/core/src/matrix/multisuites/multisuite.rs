@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use super::extends::merge_settings;
 use crate::config::file_keys::{CREATE, MULTISUITE};
 use crate::config::key::key_names;
-use crate::config::{Keys, Map, Node, Problem, Problems, Sources, Span, keys_of, named_item};
+use crate::config::{
+    Keys, Map, Node, Problem, Problems, Sources, Span, keys_of, named_item, releases,
+};
 use crate::matrix::names::{Filter, filter, name_span};
 use crate::matrix::steps::{Parsed, Reader};
 use crate::matrix::values::acceptance::read_accepted_codes;
@@ -74,6 +76,7 @@ pub(in crate::matrix) fn read<'a>(
         reader.sources,
         reader.problems,
     ));
+    Fields::new(map, MULTISUITE, reader.sources, reader.problems).texts(releases::KEY);
     let filter = filter(node, reader.sources, reader.problems)?;
     let strange = reader.strangers(node);
     let steps = node.get("steps").and_then(Node::as_list);

@@ -35,10 +35,10 @@ impl<'a> Cast<'a> {
             platform,
             roles,
             suites: members.iter().map(|it| it.suite.as_str()).collect(),
+            changes_members: members.iter().any(|member| member.comes_or_goes()),
             members,
             wrong: Vec::new(),
             problems: Vec::new(),
-            changes_members: false,
         }
     }
 

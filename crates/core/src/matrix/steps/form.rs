@@ -53,6 +53,8 @@ pub struct Form {
     pub(crate) installs_host: bool,
     /// It applies the user's configuration to the member.
     pub(crate) provisions: bool,
+    /// It moves its members to another release.
+    pub(crate) changes_release: bool,
     /// It looks up test files, sets the member up for them, and counts its own test cases.
     pub(crate) runs_tests: bool,
     /// Nothing can run beside it.
@@ -165,6 +167,7 @@ impl Form {
             removes_member: false,
             installs_host: false,
             provisions: false,
+            changes_release: false,
             runs_tests: false,
             stops_all_members: false,
             resets_cluster: false,

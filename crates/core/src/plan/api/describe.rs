@@ -92,6 +92,11 @@ pub(crate) trait Describe: Send + Sync {
         false
     }
 
+    /// Whether it goes on until the steps beside it have ended, although its form does not watch.
+    fn lasts_throughout(&self) -> bool {
+        false
+    }
+
     /// The one fault that it sets, with the value of `for`.
     fn fault(&self) -> Option<(&dyn DescribeFault, Option<Duration>)> {
         None

@@ -1,6 +1,7 @@
 //! The service with which a step checks, before the run, that it has all that it needs.
 
 use banquet_sdk::{Context, Error, PathKind};
+use banquet_sdk_tools::release::find_release;
 use banquet_sdk_tools::settings::missing;
 
 use super::abilities::Abilities;
@@ -60,6 +61,16 @@ impl<'a> Requirements<'a> {
             && let Some(reason) = missing(path, &self.planner.project.root, PathKind::File)
         {
             missing_path(format!("`{key}`: {reason}"), None).add_to(self.found);
+        }
+    }
+
+    /// The release with these `words` must exist.
+    pub fn require_release(&mut self, words: &[String]) {
+        // An earlier command may fetch it.
+        if !self.maker.has_run_local_command()
+            && let Err(error) = find_release(words, &self.planner.project.root)
+        {
+            self.refuse(error);
         }
     }
 

@@ -3,6 +3,7 @@
 
 use banquet_sdk::{Context, Error, Power, Section};
 use banquet_sdk_tools::lookup::look_up;
+use banquet_sdk_tools::release::find_release;
 use banquet_sdk_tools::settings::missing_of;
 
 use super::living::absent;
@@ -47,6 +48,12 @@ impl Planner<'_> {
         for item in &task.items {
             match item {
                 Item::Gossip(members) => {
+                    let release = task.cluster.as_ref().map(|cluster| cluster.first_release());
+                    if let Err(error) =
+                        find_release(&release.unwrap_or_default(), &self.project.root)
+                    {
+                        Obstacle::new(error.message, error.hints).add_to(&mut found);
+                    }
                     for member in members {
                         self.plugin(member, Kind::Driver, &mut found);
                     }

@@ -27,14 +27,14 @@ impl Planner<'_> {
             Some(cluster.clone()),
         );
         task.resumes = options.resume;
-        let members = &cluster.members;
         match command {
             Command::Create => self.creation(initial(cluster), &mut task),
             Command::Converge => self.converge(cluster, &mut task),
             Command::Setup => {
+                let mut members = cluster.members.clone();
+                members.retain(|member| !member.comes_or_goes() || self.facts.exists(&member.name));
                 self.must_exist(members.iter(), &mut task);
-                task.items
-                    .push(all(task.table.setup.clone(), members.clone()));
+                task.items.push(all(task.table.setup.clone(), members));
             }
             Command::Verify => self.verify(cluster, &mut task),
             Command::Destroy => task
@@ -314,12 +314,13 @@ fn all(action: Action, members: Vec<Arc<Instance>>) -> Item {
     Item::All { action, members }
 }
 
-/// The members that a cluster begins with: all but those whose first step is `create`.
+/// The members that a cluster begins with: those of its first release, unless their first step is `create`.
 fn initial(cluster: &Cluster) -> Vec<Arc<Instance>> {
     let late = late(cluster);
+    let release = cluster.first_release();
     let members = cluster.members.iter();
     members
-        .filter(|member| !late.contains(&member.suite))
+        .filter(|member| !late.contains(&member.suite) && member.is_in_release(&release))
         .cloned()
         .collect()
 }

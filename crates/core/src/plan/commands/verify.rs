@@ -68,7 +68,7 @@ impl Walk {
         let form = step.form();
         if form.removes_member || leaves_fault(step) {
             self.in_force.push(step.clone());
-        } else if form.provisions && !step.options.idempotent {
+        } else if form.changes_release || (form.provisions && !step.options.idempotent) {
             self.waits.clear();
         } else if form.runs_tests && (is_independent || follows_only_destroys) {
             self.verifies.push(Arc::as_ptr(step));

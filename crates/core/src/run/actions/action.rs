@@ -24,6 +24,7 @@ use crate::run::members::ports::plugins::local_tool;
 use crate::run::observers::idle_systemd::explain_idle_systemd;
 use crate::run::observers::observe::blame_timeout;
 use crate::run::observers::pipefail::explain_pipefail;
+use crate::run::releases::members::adapt_to_release;
 use crate::state::unique_id;
 
 /// Does `work`, one action at a time on each member.
@@ -64,6 +65,7 @@ async fn with_events(
     work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let work = &adapt_to_release(job, member, work).boxed().await?;
     let place = job.place(&work.instance, scope);
     let action = work.action.kind;
     let attempt = Attempt::on(member);

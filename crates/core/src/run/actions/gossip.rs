@@ -18,6 +18,7 @@ use crate::run::engine::work::Work;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::run::members::peer_files::{PeerFiles, is_host_name};
+use crate::run::releases::members::choose_first_release;
 
 /// How long a member may take to say its host name.
 const ASKED: Duration = Duration::from_secs(10);
@@ -34,6 +35,7 @@ pub(crate) async fn gossip(
     for instance in members {
         let member = job.members.member(instance)?;
         let phase = async {
+            choose_first_release(job, member)?;
             let driver = job.driver_of(member)?;
             let (mut state, cx) = driver_context(job, member, scope).await?;
             let error = |error| Failure::driver(error, &cx);

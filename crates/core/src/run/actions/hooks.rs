@@ -190,6 +190,7 @@ impl HookCall<'_> {
     async fn context(&self, state: &State, scope: &Scope) -> Result<Context, Failure> {
         let Self { job, work, .. } = *self;
         let mut cx = context(job, work, Kind::Transport, state, scope).await?;
+        work.enter_release(&mut cx);
         if is_creating_cluster(job, work, scope) {
             cx.environment
                 .share(job.members.variables(&job.members.peers()));

@@ -10,6 +10,7 @@ pub(crate) mod handles;
 mod lifecycle;
 mod machine;
 pub(crate) mod power;
+mod releases;
 mod repetition;
 mod report;
 mod service;

@@ -8,6 +8,7 @@ use super::handles::{FaultTarget, Machine};
 use crate::outcome::Failure;
 use crate::run::fault::switch::{self, Switch};
 use crate::run::fault::{power, recreation, restarts, shutdown};
+use crate::run::releases::updates::report_outdated;
 use crate::run::services::health::is_service;
 
 const START: Switch = Switch::Power(Power::Start);
@@ -73,13 +74,17 @@ impl FaultTarget<'_> {
         converges: bool,
         drops_anonymous_volumes: bool,
     ) -> Result<(), Failure> {
-        let Machine { job, member, .. } = self.machine;
+        let Machine {
+            job, member, scope, ..
+        } = self.machine;
         let _busy = job.exclude_actions(member).await;
         if !recreation::needs_machine(member) {
             self.shut_down(options).await?;
         }
         recreation::begin(job, member, converges, drops_anonymous_volumes)?;
-        self.start(START, false).await
+        self.start(START, false).await?;
+        Box::pin(report_outdated(job, member, None, scope)).await;
+        Ok(())
     }
 
     /// Also does what earlier steps have left for the member's return: a replacement, or a move.

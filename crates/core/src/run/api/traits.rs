@@ -80,6 +80,11 @@ pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
         true
     }
 
+    /// Whether a service gets it only after those that it depends on.
+    fn follows_dependencies(&self) -> bool {
+        false
+    }
+
     /// Its name in reports, if its step is written as `text`.
     fn label(&self, text: &str) -> String {
         text.into()

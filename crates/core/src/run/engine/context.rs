@@ -36,6 +36,9 @@ pub(crate) async fn context(
     let known = job.members.known();
     let section = section(job, work, kind, scope)?;
     let mut cx = plan::context(&kitchen.project, instance, section, &job.run.id);
+    if matches!(kind, Kind::Provisioner | Kind::Verifier) {
+        work.enter_release(&mut cx);
+    }
     cx.after_crash = job.after_crash;
     cx.debug = job.run.options.debug;
     cx.peers = known.peers.clone();

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use banquet_sdk_tools::cleanup;
 use banquet_sdk_tools::tasks::join_all;
+use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use futures::{FutureExt, StreamExt};
 use tokio::sync::mpsc;
 
 use super::block::concurrent;
@@ -24,6 +24,8 @@ use crate::plan::title::title;
 use crate::plan::tree::{Block, Step, StepNode};
 use crate::run::actions::batch::run_batch;
 use crate::run::fault::choose_groups;
+use crate::run::releases::updates::sort_into_waves;
+use crate::run::services::health::is_service;
 
 /// Runs `block`, which has one step for each member of `group`.
 pub(crate) async fn run_group(
@@ -33,38 +35,85 @@ pub(crate) async fn run_group(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let chosen = choose_suites(job, block, group, scope).await?;
-    let (sender, receiver) = mpsc::unbounded_channel();
-    let mut children = Vec::new();
+    let mut nodes = Vec::new();
+    let mut scopes = Vec::new();
     for (index, node) in block.shape.children.iter().enumerate() {
-        let mut inner = scope.at(block.number(index));
+        let inner = scope.at(block.number(index));
         let suite = step_of(node).and_then(|step| step.suite.as_ref());
         if chosen
             .as_ref()
             .zip(suite)
             .is_some_and(|(all, suite)| !all.contains(suite))
         {
-            report_skipped(job, node, &inner).await;
+            report_skipped(job, node, &inner, "the member was not chosen").await;
             continue;
         }
-        let (index, sender) = (children.len(), sender.clone());
-        inner.seat = Some(Seat { index, sender });
-        children.push((node, inner));
+        nodes.push(node);
+        scopes.push(inner);
     }
-    let members = children.iter().map(|(node, inner)| {
-        async move {
-            let outcome = job.node(node, inner).await;
-            inner.leave_batch();
-            outcome
-        }
-        .boxed()
-    });
-    let members: Vec<BoxFuture<'_, Outcome>> = members.collect();
+    let run = |scopes: Vec<Scope>| run_in_waves(job, nodes.into_iter().zip(scopes).collect());
+    with_batches(job, scopes, scope, run).await
+}
+
+/// Gives each of `scopes` a seat, and serves their batches while `work` runs. Each must leave its batch at its end.
+pub(crate) async fn with_batches<F: Future<Output = Result<(), Failure>>>(
+    job: &Job<'_>,
+    mut scopes: Vec<Scope>,
+    scope: &Scope,
+    work: impl FnOnce(Vec<Scope>) -> F,
+) -> Result<(), Failure> {
+    let (sender, receiver) = mpsc::unbounded_channel();
+    for (index, inner) in scopes.iter_mut().enumerate() {
+        let sender = sender.clone();
+        inner.seat = Some(Seat { index, sender });
+    }
+    let count = scopes.len();
     let result = tokio::select! {
-        result = concurrent(job, members) => result,
-        () = collect_batches(job, children.len(), receiver, scope) => Err(Failure::interrupted()),
+        result = work(scopes) => result,
+        () = collect_batches(job, count, receiver, scope) => Err(Failure::interrupted()),
     };
     // A batch that was dropped may still be ending its commands.
     cleanup::settled().await;
+    result
+}
+
+/// The update of a service follows the updates of those that it depends on. All other steps run at once.
+async fn run_in_waves(job: &Job<'_>, children: Vec<(&StepNode, Scope)>) -> Result<(), Failure> {
+    let find_updated = |(node, _): &(&StepNode, Scope)| {
+        let step = step_of(node).filter(|step| step.form().provisions)?;
+        let member = job
+            .of_step(step)
+            .ok()
+            .filter(|member| is_service(job, member))?;
+        let instance = member.instance.for_step(step);
+        (instance.provisioner.name == instance.driver.name).then_some(member)
+    };
+    let waves = sort_into_waves(job, children, find_updated);
+    for (_, inner) in waves.iter().skip(1).flatten() {
+        inner.leave_batch();
+    }
+    let mut result = Ok(());
+    for wave in &waves {
+        let mut members: Vec<BoxFuture<'_, Outcome>> = Vec::new();
+        for (node, inner) in wave {
+            if result.is_err() {
+                report_skipped(
+                    job,
+                    node,
+                    inner,
+                    "an earlier service of the step has failed",
+                )
+                .await;
+                continue;
+            }
+            members.push(Box::pin(async move {
+                let outcome = job.node(node, inner).await;
+                inner.leave_batch();
+                outcome
+            }));
+        }
+        result = result.and(concurrent(job, members).await);
+    }
     result
 }
 
@@ -96,14 +145,14 @@ async fn choose_suites(
     ))
 }
 
-async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
+async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope, reason: &str) {
     let place = job.place_of_node(node, scope);
     job.report_step_start(&place, &title(node), 1).await;
     job.send(EventKind::StepFinished {
         place,
         title: title(node),
         attempts: 1,
-        outcome: event::Outcome::Skipped("the member was not chosen".into()),
+        outcome: event::Outcome::Skipped(reason.into()),
         duration: Duration::ZERO,
     })
     .await;

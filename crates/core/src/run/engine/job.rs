@@ -36,6 +36,7 @@ use crate::run::observers::clock::Clock;
 use crate::run::observers::log_marks::LogMarks;
 use crate::run::observers::recorder::Recorder;
 use crate::run::observers::stalls::Stalls;
+use crate::run::releases::table::ReleaseTable;
 use crate::run::reuse::journal::Journal;
 use crate::run::services::table::ServiceTable;
 use crate::state::{ClusterRecord, Error, Impact, Lock, Project};
@@ -68,6 +69,7 @@ pub(crate) struct Job<'a> {
     pub converges: ConvergeLog,
     pub ports: PortTable,
     pub services: Arc<ServiceTable>,
+    pub releases: ReleaseTable,
     /// Names of the snapshots that this run has saved or restored. No limit removes them now.
     pub snapshots: tokio::sync::Mutex<Vec<String>>,
     /// Steps that create or destroy a member share it. Telling the members about each other takes
@@ -200,6 +202,7 @@ impl<'a> Job<'a> {
             converges: ConvergeLog::default(),
             ports: PortTable::default(),
             services: Arc::default(),
+            releases: ReleaseTable::default(),
             journal: Journal::default(),
             snapshots: Default::default(),
             membership: Default::default(),

@@ -15,7 +15,7 @@ use super::step::{perform, prepare_watchers};
 use crate::event::Cause;
 use crate::matrix::{FailureReason, StepOptions, TimeLimit};
 use crate::outcome::{Failure, FailureKind};
-use crate::plan::tree::StepNode;
+use crate::plan::tree::{Step, StepNode};
 use crate::run::monitor::{cause, checkpoints};
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
@@ -176,8 +176,9 @@ impl Attempt<'_> {
     /// Ends with the steps beside it. It has then passed, or is skipped if it is a check. Tests are cut
     /// off only if those steps have failed, because half of them would prove nothing.
     async fn run_in_background(&self, mut enough: Enough, scope: &Scope) -> Result<(), Failure> {
+        let is_lasting = |step: &Step| step.form().watches || step.behavior().lasts_throughout();
         let ends_by_itself = match self.node {
-            StepNode::Step(step) => step.form().watches,
+            StepNode::Step(step) => is_lasting(step),
             StepNode::Block(block) => block.shape.form.starts_all_at_once(),
         };
         if ends_by_itself {
@@ -185,7 +186,7 @@ impl Attempt<'_> {
         }
         enough.finish |= self
             .node
-            .has(&|step| step.form().runs_tests || step.form().watches);
+            .has(&|step| step.form().runs_tests || is_lasting(step));
         let end = if enough.finish {
             &enough.failed
         } else {

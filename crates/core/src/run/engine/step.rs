@@ -36,7 +36,8 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     if is_change {
         job.recorder.record_change(&step.text);
     }
-    let is_upgrade = step.form().provisions && !step.options.idempotent;
+    let is_upgrade =
+        step.form().changes_release || (step.form().provisions && !step.options.idempotent);
     // A line of a log that an earlier wait may have seen says nothing about this converge.
     if is_upgrade
         && let Ok(member) = job.living(step)

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::Section;
+use banquet_sdk::{Context, Section};
 
-use crate::matrix::Instance;
+use crate::matrix::{self, Instance};
 use crate::plan::Sought;
 use crate::plan::tree::{Action, Step, Task};
+use crate::run::releases::table::Checkout;
 
 /// An action, and the instance with the settings that hold for it.
 #[derive(Clone)]
@@ -22,6 +23,9 @@ pub(crate) struct Work {
     pub files_except: Option<Vec<String>>,
     /// Whether it is part of a turn of `rolling`.
     pub rolling: bool,
+    pub step: Option<Arc<matrix::Step>>,
+    /// Set if the user's code comes from a release, and not from the working tree.
+    pub checkout: Option<Arc<Checkout>>,
 }
 
 impl Work {
@@ -35,6 +39,8 @@ impl Work {
             idempotent: false,
             files_except: None,
             rolling: false,
+            step: None,
+            checkout: None,
         }
     }
 
@@ -55,6 +61,19 @@ impl Work {
         work.idempotent = step.options.idempotent;
         work.files_except.clone_from(&step.options.files_except);
         work.rolling = step.rolling;
+        work.step = Some(step.released.clone());
         work
+    }
+
+    /// Leads `cx` to the files and the variables of its release.
+    pub fn enter_release(&self, cx: &mut Context) {
+        let Some(checkout) = &self.checkout else {
+            return;
+        };
+        cx.root.clone_from(&checkout.release.root);
+        cx.test_dir.clone_from(&checkout.test_dir);
+        for (name, value) in &checkout.release.variables {
+            cx.environment.insert(name.as_str(), value.as_str());
+        }
     }
 }

@@ -30,7 +30,9 @@ mod undo;
 pub(super) use choice::groups as choose_groups;
 pub(super) use destroyed::{lost, unlink};
 pub(super) use links::{cover_new_addresses, relink_all};
-pub(super) use power::{powered, rejoin_after_reinstall, rejoin_after_update, status};
+pub(super) use power::{
+    powered, rejoin_after_reinstall, rejoin_after_update, rejoin_after_upgrade, status,
+};
 pub(super) use set::set_fault;
 pub(super) use sites::{abandon, none_outlives};
 pub(super) use undo::{

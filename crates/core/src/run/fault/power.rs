@@ -253,6 +253,30 @@ pub(in crate::run) async fn rejoin_after_update(
     service::ready(job, member, scope).await
 }
 
+/// Services were started or replaced together. Each comes with its former state.
+pub(in crate::run) async fn rejoin_after_upgrade(
+    job: &Job<'_>,
+    members: &[(&Member, State)],
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let started = Instant::now();
+    check_services(job).await?;
+    let mut ended = Vec::new();
+    let mut were_on = Vec::new();
+    for (member, before) in members {
+        rejoin(job, member, before, scope).await?;
+        ended_with_power(job, member, scope).await?;
+        let silences = job.ledger.silences(&member.instance.name);
+        were_on.extend(silences.is_empty().then_some(member));
+        ended.extend(silences);
+    }
+    struck(job, &ended, started, scope).await?;
+    for member in were_on {
+        service::start(job, member, scope).await?;
+    }
+    Ok(())
+}
+
 /// A member has a new system. It gets its peers and its network faults back; its other faults end.
 pub(in crate::run) async fn rejoin_after_reinstall(
     job: &Job<'_>,

@@ -122,7 +122,8 @@ async fn end_old_faults(job: &Job<'_>, member: &Member, scope: &Scope) -> Result
 async fn provision(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     let creation = Work::of(job.task.table.create.clone(), &member.instance, job.task);
     hooks::run(job, member, &creation, "post", scope).await?;
-    let converges = list_converges(job, member);
+    let last_action = member.state().str(NEEDS_SETUP).and_then(Form::named);
+    let converges = list_converges(job, member, last_action);
     if converges.is_empty() {
         return service::start(job, member, scope).await;
     }
@@ -134,8 +135,12 @@ async fn provision(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), 
     service::start_unless_running(job, member, scope).await
 }
 
-fn list_converges(job: &Job<'_>, member: &Member) -> Vec<Work> {
-    let last_action = member.state().str(NEEDS_SETUP).and_then(Form::named);
+/// The converges that have led `member` to its `last_action`.
+pub(in crate::run) fn list_converges(
+    job: &Job<'_>,
+    member: &Member,
+    last_action: Option<&Form>,
+) -> Vec<Work> {
     let (Some(cluster), Some(last_action)) = (&job.task.cluster, last_action) else {
         return Vec::new();
     };

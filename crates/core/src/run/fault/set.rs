@@ -20,16 +20,17 @@ use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::monitor::checkpoints;
 use crate::run::monitor::checkpoints::Intervention;
+use crate::run::releases::updates::sort_into_waves;
 use crate::run::services::faults::affected_groups;
 use crate::state::{Impact, Site};
 use crate::timeline::members::Means;
 
 /// Returns the numbers of the entries that stay in the ledger.
-pub(in crate::run) async fn set_fault(
-    job: &Job<'_>,
+pub(in crate::run) async fn set_fault<'a>(
+    job: &'a Job<'_>,
     text: &str,
     fault: &dyn Fault,
-    groups: &[Vec<&Member>],
+    groups: &[Vec<&'a Member>],
     late_failure: &OnceLock<Failure>,
     scope: &Scope,
 ) -> Result<Vec<u64>, Failure> {
@@ -50,18 +51,22 @@ pub(in crate::run) async fn set_fault(
     for member in groups.iter().flatten() {
         let machine = Machine::new(job, member, scope);
         let bound = fault.bind(&machine)?;
-        work.push(async move {
+        work.push((*member, async move {
             let tag = format!("kitchen-fault-{:08x}", rand::random::<u32>());
             let mut target = FaultTarget::new(machine, text, &tag);
             target.late_failure = Some(late_failure);
             set_on_member(bound.as_deref().unwrap_or(fault), &target).await
-        });
+        }));
     }
-    join_all(work)
-        .await
-        .into_iter()
-        .filter_map(Result::transpose)
-        .collect()
+    let ordered = |(member, _): &(&'a Member, _)| fault.follows_dependencies().then_some(*member);
+    let mut entries = Vec::new();
+    for wave in sort_into_waves(job, work, ordered) {
+        let settings: Vec<_> = wave.into_iter().map(|(_, setting)| setting).collect();
+        for result in join_all(settings).await {
+            entries.extend(result?);
+        }
+    }
+    Ok(entries)
 }
 
 async fn set_on_member(

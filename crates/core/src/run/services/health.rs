@@ -50,7 +50,7 @@ pub(crate) async fn learn_secrets(job: &Job<'_>, member: &Member) -> Result<(), 
     job.services.secrets.get_or_try_init(learn).await.map(drop)
 }
 
-pub(super) fn mask_variables(job: &Job<'_>, variables: &serde_json::Value) {
+pub(crate) fn mask_variables(job: &Job<'_>, variables: &serde_json::Value) {
     let mut gather = Gather::default();
     gather.tree(variables);
     job.run.sink.secrets.learn(gather);

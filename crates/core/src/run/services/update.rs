@@ -14,6 +14,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::fault::rejoin_after_update;
 use crate::run::members::member::Member;
+use crate::run::releases::updates::report_outdated;
 
 /// None if the converge of `work` is that of an ordinary provisioner.
 pub(crate) async fn update_service(
@@ -55,6 +56,9 @@ pub(crate) async fn update_service(
     })?;
     job.services.set_updating(&instance.suite, false);
     job.services.set_ended(&instance.suite, false);
+    if !work.idempotent {
+        report_outdated(job, member, Some(&settings), scope).await;
+    }
     if changes != Changes::Unchanged {
         rejoin_after_update(job, member, &before, scope).await?;
         *state = member.state();

@@ -18,7 +18,7 @@ use crate::run::mutex::locked;
 use crate::timeline::Observed;
 
 /// Call it when the service is back in the cluster.
-pub(super) async fn require_uptime(
+pub(crate) async fn require_uptime(
     job: &Job<'_>,
     member: &Member,
     scope: &Scope,

@@ -10,10 +10,12 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::heartbeat::Record;
+use super::run::{Run, read_release};
 use crate::event::Sample;
 use crate::matrix::{self, Action};
 use crate::plan::tree::Cluster;
 use crate::step::clock::micros;
+use crate::step::entry::EncodeStep;
 use crate::step::*;
 use crate::timeline::{Observed, Period, Repetitions};
 use crate::verdict::rules::statistics::Statistics;
@@ -30,6 +32,11 @@ pub(crate) struct ProbeStep {
     demands: Demands,
     limit: Duration,
     interval: Duration,
+    /// Empty for the working tree.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    release: Vec<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_throughout: bool,
 }
 
 impl Declare for ProbeStep {
@@ -45,6 +52,8 @@ impl Declare for ProbeStep {
                 command: Text;
                 /// The suite that runs the command.
                 from: Text, default "the workstation";
+                /// The release whose directory and variables a command of the workstation gets.
+                release: RELEASE, default "the working tree";
                 /// In place of `command`: the `verify` steps before the first fault, unless a later converge
                 /// changes their member.
                 verify: Flag, default "false";
@@ -54,6 +63,8 @@ impl Declare for ProbeStep {
                 count: Count, default "5";
                 /// Least time that these runs cover.
                 for: DURATION, default "0";
+                /// In `during`: it goes on until the other steps have ended.
+                throughout: Flag, default "false";
                 /// Pause between two runs.
                 interval: DURATION, default "100ms";
                 /// A run that takes longer is ended, and fails the step.
@@ -92,9 +103,28 @@ impl Declare for ProbeStep {
                 "write `count: 5`",
             ));
         }
+        let release = read_release(fields, "release");
+        if !release.is_empty() && (verifies || draft.from.is_some()) {
+            return Err(incomplete(
+                "`release` is only for a command of the workstation",
+                "remove it: a member has its own release",
+            ));
+        }
+        let is_throughout = fields.flag("throughout");
+        if is_throughout && !draft.is_beside {
+            return Err(incomplete(
+                "`throughout` needs steps beside the probe",
+                "write `during: {probe: …}` beside `steps`",
+            ));
+        }
+        if is_throughout {
+            draft.remove_common_limit();
+        }
         Ok(Self {
             command,
             demands,
+            release,
+            is_throughout,
             limit: fields.span("limit").unwrap_or(Duration::from_secs(60)),
             interval: fields
                 .span("interval")
@@ -140,7 +170,12 @@ impl Describe for ProbeStep {
         self.command.as_deref()
     }
 
+    fn lasts_throughout(&self) -> bool {
+        self.is_throughout
+    }
+
     fn require(&self, requirements: &mut Requirements<'_>) {
+        requirements.require_release(&self.release);
         if requirements
             .step
             .is_some_and(|it| self.list_checks(it, requirements.cluster()).is_empty())
@@ -221,23 +256,20 @@ impl ProbeStep {
             let verifies = cluster.lasting_verifies(earlier.count());
             return verifies.into_iter().map(cluster.table.read_step).collect();
         };
-        let environment = Default::default();
-        let action = match own.suite {
+        let encoded = match own.suite {
             Some(_) => Action::Exec {
                 command,
-                environment,
+                environment: Default::default(),
                 expect: Default::default(),
-            },
-            None => Action::Run {
-                command,
-                environment,
-                cwd: None,
-            },
+            }
+            .into(),
+            None => Run::in_release(command, self.release.clone()).encode(),
         };
+        let check = encoded.into_step(String::new(), Default::default());
         vec![(cluster.table.read_step)(Arc::new(matrix::Step {
-            action,
+            action: check.action,
             options: Default::default(),
-            overrides: Arc::default(),
+            overrides: check.overrides,
             ..matrix::Step::clone(own)
         }))]
     }
@@ -276,7 +308,12 @@ impl ProbeStep {
                 })
                 .await;
             record.report().await;
-            if steadiness.add_run(run, error, failed.as_ref().is_some_and(|it| it.has_hung)) {
+            let is_known =
+                steadiness.add_run(run, error, failed.as_ref().is_some_and(|it| it.has_hung));
+            let others = cx.scope.enough.as_ref().filter(|_| self.is_throughout);
+            let goes_on = steadiness.measured.passed
+                && others.is_some_and(|others| !others.over.is_cancelled());
+            if is_known && !goes_on {
                 let measured = steadiness.measured;
                 let failure = failed
                     .filter(|_| !measured.passed)

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use banquet_sdk::releases::Release;
 use banquet_sdk::{ExitStatus, Output, Stdin};
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line};
+use serde::{Deserialize, Serialize};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
 use super::reports::Reports;
@@ -17,7 +19,21 @@ pub(crate) struct Run {
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub cwd: Option<String>,
-    pub reports: Reports,
+    pub added: AddedKeys,
+}
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AddedKeys {
+    #[serde(flatten)]
+    reports: Reports,
+    /// Empty for the working tree.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    release: Vec<String>,
+}
+
+/// The words of the release at `key`.
+pub(crate) fn read_release(fields: &mut Fields<'_, '_>, key: &'static str) -> Vec<String> {
+    Release::normalize_words(fields.texts(key).unwrap_or_default())
 }
 
 impl Declare for Run {
@@ -28,6 +44,8 @@ impl Declare for Run {
             command: Text;
             /// Directory of the command, relative to the project.
             cwd: Text, default "the project";
+            /// The release whose directory and variables the command gets, in place of the project's.
+            release: RELEASE, default "the working tree";
             ENVIRONMENT;
             /// JUnit reports that the command writes, relative to its directory. The kitchen removes old
             /// ones first, and reports each test in them.
@@ -55,9 +73,12 @@ impl Declare for Run {
             command: read_command(draft.word, fields)?,
             cwd: fields.text("cwd"),
             environment: read_environment(fields),
-            reports: Reports {
-                junit: fields.texts("junit").unwrap_or_default(),
-                tap: fields.flag("tap"),
+            added: AddedKeys {
+                reports: Reports {
+                    junit: fields.texts("junit").unwrap_or_default(),
+                    tap: fields.flag("tap"),
+                },
+                release: read_release(fields, "release"),
             },
         })
     }
@@ -74,6 +95,10 @@ impl Describe for Run {
 
     fn expression_texts(&self) -> Vec<&str> {
         self.command().map(|it| it.texts()).unwrap_or_default()
+    }
+
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        requirements.require_release(&self.added.release);
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
@@ -99,27 +124,42 @@ impl Execute for Run {
 }
 
 impl Run {
+    pub fn in_release(command: String, release: Vec<String>) -> Self {
+        Self {
+            command,
+            environment: BTreeMap::new(),
+            cwd: None,
+            added: AddedKeys {
+                release,
+                ..AddedKeys::default()
+            },
+        }
+    }
+
     async fn run_command(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (scope, workstation) = (cx.scope, cx.workstation());
         workstation.forget_checkpoints()?;
         let command = cx.expand_command(&self.command)?;
         let (variables, project) = (workstation.variables(), workstation.project());
+        let AddedKeys { reports, release } = &self.added;
+        let release = workstation.locate_command(release, &command).await?;
         let directory = self
             .cwd
             .as_ref()
-            .map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
+            .map_or_else(|| release.root.clone(), |cwd| release.root.join(cwd));
         let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
         let line = stop_locally_on_error_in_gate(&line, &variables);
         let mut process = process::unlisted_shell(&cx.dialer().local_prefix(scope).await?, &line);
         process.current_dir(&directory);
         process.envs(&variables);
+        process.envs(&release.variables);
         for (name, value) in &self.environment {
             process.env(name, cx.expand(value)?);
         }
         let output = cx.report().output();
-        self.reports.remove_old(&directory)?;
+        reports.remove_old(&directory)?;
         let watch: Watch<'_, String> = Watch::new(&output, cases::keep);
-        let output: &dyn Output = if self.reports.tap { &watch } else { &output };
+        let output: &dyn Output = if reports.tap { &watch } else { &output };
         let exit = process::run(process, &Stdin::Empty, output)
             .await
             .and_then(|status| {
@@ -133,9 +173,7 @@ impl Run {
                 let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
                 Failure::of(Cause::Verify, error).with_verdict(ended)
             });
-        self.reports
-            .judge(cx, &directory, watch.seen(), exit)
-            .await?;
+        reports.judge(cx, &directory, watch.seen(), exit).await?;
         scope.check_scripts()
     }
 }

@@ -10,6 +10,7 @@ pub(crate) mod restore;
 pub(crate) mod setup;
 pub(crate) mod sleep;
 pub(crate) mod snapshot;
+mod upgrade;
 mod verifier;
 pub(crate) mod verify;
 
@@ -26,5 +27,6 @@ steps! {
     step setup::Setup;
     step sleep::Sleep;
     step snapshot::Snapshot;
+    step upgrade::Upgrade;
     step verify::Verify;
 }

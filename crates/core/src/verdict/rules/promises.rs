@@ -59,7 +59,33 @@ pub(super) fn unkept_promises(evidence: &Evidence) -> Vec<WeakPass> {
         }
         _ => None,
     };
-    evidence.entries.iter().filter_map(warning).collect()
+    let warnings = evidence.entries.iter().filter_map(warning);
+    warnings.chain(find_idle_upgrades(evidence)).collect()
+}
+
+/// A move to a release can take several steps, of which one must change something.
+fn find_idle_upgrades(evidence: &Evidence) -> Vec<WeakPass> {
+    let mut moves = Vec::new();
+    for entry in &evidence.entries {
+        if let Observed::Upgraded {
+            release, changes, ..
+        } = &entry.observed
+        {
+            moves.push((release, &entry.step, changes.is_empty()));
+        }
+    }
+    let effective = moves.iter().filter(|(.., is_idle)| !is_idle);
+    let mut settled: HashSet<&String> = effective.map(|(release, ..)| *release).collect();
+    moves.retain(|(release, ..)| settled.insert(release));
+    let warn = |(release, step, _): (&String, &Vec<usize>, bool)| {
+        WeakPass::new(
+            WarningCode::FaultIneffective,
+            step,
+            format!("the upgrade to {release} has changed no member"),
+            "Start the cluster at another `release`, and check the names of its variables.",
+        )
+    };
+    moves.into_iter().map(warn).collect()
 }
 
 /// Such a crash has a warning of its own.

@@ -90,6 +90,7 @@ impl Steadiness {
     fn measure(&mut self, run: Period, error: Option<String>, has_hung: bool) {
         let measured = &mut self.measured;
         measured.runs += 1;
+        measured.passed = false;
         measured.slowest = measured.slowest.max(run.length());
         measured.has_hung = has_hung;
         if error.is_none() {

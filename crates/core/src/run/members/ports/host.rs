@@ -1,6 +1,6 @@
 //! Takes the host ports of a cluster's services for as long as the job runs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::Error;
@@ -21,12 +21,15 @@ const POLL: Duration = Duration::from_millis(200);
 const ENGINE_LIMIT: Duration = Duration::from_secs(10);
 
 pub(in crate::run) async fn claim_host_ports(job: &Job<'_>) -> Result<(), Failure> {
-    let wanted = Vec::from_iter(
+    let mut wanted = Vec::from_iter(
         job.ports
             .of_services
             .iter()
             .filter(|it| it.publisher != Publisher::Nobody),
     );
+    // Two releases can give one host port to different services. One forward serves both.
+    let mut taken = HashSet::new();
+    wanted.retain(|port| port.releases.is_empty() || taken.insert((&port.host, port.is_udp)));
     if job.run.control.has_private_ports {
         for port in wanted {
             job.ports.add_private_forward(port, Forward::bind()?);

@@ -78,6 +78,24 @@ impl PortTable {
         locked(&self.host_forwards).clone()
     }
 
+    /// If `forward` serves a host port that belongs to several ports in different releases: those.
+    pub(super) fn list_rivals(&self, forward: &Arc<Forward>) -> Vec<&ServicePort> {
+        let mut forwards = self.host_forwards().into_iter();
+        let Some(((suite, number), _)) = forwards.find(|(_, other)| Arc::ptr_eq(other, forward))
+        else {
+            return Vec::new();
+        };
+        let published = || {
+            let ports = self.of_services.iter();
+            ports.filter(|port| !port.is_udp && !port.host.is_empty())
+        };
+        let own = published().find(|port| port.suite == suite && port.port == number);
+        let rivals: Vec<&ServicePort> = published()
+            .filter(|port| own.is_some_and(|own| own.host == port.host))
+            .collect();
+        if rivals.len() > 1 { rivals } else { Vec::new() }
+    }
+
     pub(super) fn add_claim(&self, host_port: u16, lock: PortLock) {
         locked(&self.claims).insert(host_port, lock);
     }

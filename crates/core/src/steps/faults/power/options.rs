@@ -90,6 +90,6 @@ impl PowerOptions {
 }
 
 /// For a flag whose default is `true`.
-pub(super) fn is_turned_off(fields: &mut Fields<'_, '_>, key: &'static str) -> bool {
+pub(crate) fn is_turned_off(fields: &mut Fields<'_, '_>, key: &'static str) -> bool {
     fields.take(key).is_some() && !fields.flag(key)
 }

@@ -64,6 +64,10 @@ impl DescribeFault for Recreate {
 
 #[async_trait]
 impl Fault for Recreate {
+    fn follows_dependencies(&self) -> bool {
+        true
+    }
+
     async fn prepare(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         target.machine.mark_logs().await;
         Ok(())
