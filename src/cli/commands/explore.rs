@@ -37,6 +37,7 @@ pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
   kitchen explore --check ./smoke --fail-on damage --concurrency=auto
+  kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
   kitchen explore --url http://localhost:8080/orders
   kitchen explore web-debian-12                        with its own steps and verifiers
 
@@ -59,6 +60,13 @@ pub struct Explore {
     /// Run these commands on MEMBER, which then gets no faults
     #[arg(long, value_name = "MEMBER")]
     from: Option<String>,
+    /// Test the upgrade from RELEASE to the working tree, in place of the faults: a git ref, a directory, or
+    /// NAME=VALUE; repeat it to add variables
+    #[arg(long, value_name = "RELEASE", value_parser = NonEmptyStringValueParser::new())]
+    upgrade_from: Vec<String>,
+    /// Upgrade with the project's own COMMAND, which runs in the directory of its target
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    upgrade_command: Option<String>,
     /// Time limit of the check before any fault [default: 60s]
     #[arg(long, value_name = "TIME", value_parser = positive_duration)]
     check_timeout: Option<Duration>,
@@ -221,6 +229,12 @@ fn open_stack(args: &Explore) -> Result<(Stack, Provenance), CliError> {
         cluster = choose_cluster(loaded, args.cluster.as_deref())?;
     }
     override_settings(&mut settings, args.clone());
+    if args.upgrade_command.is_some() && settings.upgrade_from.is_empty() {
+        return Err(CliError::usage(
+            "`--upgrade-command` needs an old release",
+            ["Name it with `--upgrade-from`."],
+        ));
+    }
     let session = loaded.as_ref().map(|it| &it.session);
     let stack = Stack::open(options, session, cluster.as_deref(), settings)?;
     let configuration = session.map(banquet_core::Session::configuration);
@@ -274,6 +288,10 @@ fn override_settings(settings: &mut Settings, args: Explore) {
             .map(String::from)
             .collect();
     }
+    if !args.upgrade_from.is_empty() {
+        settings.upgrade_from = args.upgrade_from;
+    }
+    settings.upgrade_command = args.upgrade_command.or(settings.upgrade_command.take());
     settings.concurrency = args.concurrency.or(settings.concurrency);
     let fail_on = args.fail_on.map(|word| match word {
         FailOn::Any => Severity::Delay,

@@ -1,6 +1,7 @@
-//! The reports of `kitchen explore`. `table` and `delays` have the content that `text` and the HTML page share.
+//! The reports of `kitchen explore`. `table`, `delays` and `deployment` have the content that `text` and the HTML page share.
 
 pub(super) mod delays;
+pub(super) mod deployment;
 pub(super) mod junit;
 pub(super) mod table;
 pub(crate) mod text;

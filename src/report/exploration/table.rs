@@ -201,6 +201,13 @@ pub fn headline(results: &Exploration) -> String {
     };
     let done = results.experiments.len();
     let planned = done + results.not_covered.not_run.len();
+    if let Some(upgrade) = &results.upgrade {
+        let planned = count_of(planned, "experiment");
+        return format!(
+            "{findings} in {done} of {planned} on the upgrade from {}",
+            upgrade.from
+        );
+    }
     let hit = results.list_hit_services().len();
     let chosen = hit + results.not_covered.without_fault.len();
     format!(

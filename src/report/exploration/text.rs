@@ -3,8 +3,8 @@
 use banquet_core::explore::{Exploration, Finding, Severity, Update};
 use banquet_core::verdict::duration;
 
-use super::delays;
 use super::table::{self, Table};
+use super::{delays, deployment};
 use crate::report::text::{elapsed, safe};
 
 const HEADING: &str = "----->";
@@ -43,6 +43,23 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
     if !lines.is_empty() {
         lines.extend(table::LEGEND.lines().map(String::from));
         blocks.push(block(HEADING, "Results", lines));
+    }
+    if let Some(upgrade) = &results.upgrade {
+        let changes = deployment::describe_changes(upgrade);
+        if !changes.is_empty() {
+            blocks.push(block(HEADING, "What changes", changes));
+        }
+        let mut rows = vec![deployment::TITLES.map(String::from).into()];
+        rows.extend(
+            deployment::list_rows(results, upgrade)
+                .iter()
+                .map(|row| row.cells().into()),
+        );
+        if rows.len() > 1 {
+            let mut lines = align(&rows);
+            lines.extend(deployment::LEGEND.lines().map(String::from));
+            blocks.push(block(HEADING, &deployment::describe_title(upgrade), lines));
+        }
     }
     if !results.single_points_of_failure.is_empty() {
         blocks.push(block(

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial};
+use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, Upgrade};
 use banquet_core::record;
 use banquet_core::run::EventKind;
 use banquet_core::timeline::traffic::FlowTotal;
@@ -15,8 +15,8 @@ use super::beats::Plots;
 use super::markup::{Clock, Text, result_class, section, took};
 use super::observations::{Observations, Tracks};
 use super::{document, timeline, traffic};
-use crate::report::exploration::delays;
 use crate::report::exploration::table::{self, Table};
+use crate::report::exploration::{delays, deployment};
 use crate::report::replay::Replay;
 
 pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
@@ -46,7 +46,10 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                         (page.finding(kind, finding, index >= results.findings.len() || finding.severity() == Severity::Delay))
                     }
                     @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
-                    (section("table", "Members and faults", page.tables()))
+                    @match &results.upgrade {
+                        Some(upgrade) => (section("table", "How to deploy", page.deployment(upgrade))),
+                        None => (section("table", "Members and faults", page.tables())),
+                    }
                     (section("map", "Map", page.map()))
                     (section("gaps", "Not covered", bullets(table::list_gaps(results))))
                     (section("experiments", "All experiments", page.experiments()))
@@ -148,6 +151,33 @@ impl Page<'_> {
         }
     }
 
+    fn deployment(&self, upgrade: &Upgrade) -> Markup {
+        html! {
+            p { "What changes since " code { (Text(&upgrade.from)) } ":" }
+            (bullets(deployment::describe_changes(upgrade)))
+            div.wide.faults.deployment {
+                table {
+                    thead { tr { @for title in deployment::TITLES { th scope="col" { (title) } } } }
+                    tbody {
+                        @for row in deployment::list_rows(self.results, upgrade) {
+                            tr {
+                                th scope="row" { (Text(&row.question)) }
+                                td {
+                                    @match row.trial {
+                                        Some(trial) => a class=(self.classify(trial)) href=[self.link(trial)] { (row.answer) },
+                                        None => span { (row.answer) },
+                                    }
+                                }
+                                td { (Text(&row.details)) }
+                            }
+                        }
+                    }
+                }
+            }
+            p.legend { (deployment::LEGEND) " Each answer opens its timeline." }
+        }
+    }
+
     fn tables(&self) -> Markup {
         let vital = &self.results.single_points_of_failure;
         html! {
@@ -172,14 +202,18 @@ impl Page<'_> {
         let Some(trial) = trial else {
             return html! { span { "-" } };
         };
-        let class = match trial {
+        let class = self.classify(trial);
+        let title = format!("{}: {}", trial.name, table::describe_trial(trial));
+        html! { a class=(class) href=[self.link(trial)] title=(Text(&title)) { (table::describe_cell(self.results, trial)) } }
+    }
+
+    fn classify(&self, trial: &Trial) -> &'static str {
+        match trial {
             _ if table::shown_by(&self.results.findings, trial).is_some() => "failed",
             _ if !trial.broken.is_empty() || trial.undecided.is_some() => "allowed",
             Trial { noticed: true, .. } => "outage-seen",
             _ => "passed",
-        };
-        let title = format!("{}: {}", trial.name, table::describe_trial(trial));
-        html! { a class=(class) href=[self.link(trial)] title=(Text(&title)) { (table::describe_cell(self.results, trial)) } }
+        }
     }
 
     fn map(&self) -> Markup {

@@ -63,6 +63,39 @@ pub(super) async fn measure<'a>(
     })
 }
 
+/// Replaces the machines by those of the old release. Returns the writer for clusters that start there.
+pub(super) async fn start_old_release<'a>(
+    shared: &Shared<'a>,
+    lab: &Lab<'_>,
+    baseline: &mut Baseline<'a>,
+) -> Result<Writer<'a>, Failure> {
+    let stack = shared.stack.old();
+    let is_strict = baseline.writer.check == shared.stack.strict_check.as_ref();
+    let mut writer = Writer {
+        stack,
+        check: if is_strict {
+            baseline.writer.check
+        } else {
+            stack.check.as_ref()
+        },
+        ..baseline.writer
+    };
+    let began = Instant::now();
+    let runs = start_cluster(shared, lab, &mut writer).await.map_err(|failure| {
+        if failure.cause == Cause::Interrupted {
+            return failure;
+        }
+        failure.hint(
+            "The old release builds its own images, and runs its own `--prepare` and check. If it no longer builds, \
+             name its published image, as in `--upgrade-from TAG=1.4`. To run a script of the working tree, give its absolute path.",
+        )
+    })?;
+    writer.setup_time = writer.setup_time.max(began.elapsed());
+    let usual_lines = runs.iter().flat_map(|run| run.output.before_fault.shapes());
+    baseline.usual_lines.extend(usual_lines.cloned());
+    Ok(writer)
+}
+
 fn slowest_check(seen: &Observation) -> Duration {
     let checks = seen.trace.repetitions(Phase::Health);
     Duration::from_micros(checks.map_or(0, |checks| checks.slowest))

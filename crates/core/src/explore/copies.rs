@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use futures::future::join_all;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -173,8 +174,37 @@ impl<'a> Copies<'a> {
         results.copies = results.copies.max(tried.len());
     }
 
+    /// Does `work` on each copy that can take part, and notifies `changed` when they may have more or less to do. The
+    /// first failure ends all.
+    pub async fn run_workers<'l, 's, F: Future<Output = Result<(), Failure>>>(
+        &self,
+        labs: &'l [Lab<'s>],
+        changed: &Notify,
+        work: impl Fn(&'l Lab<'s>) -> F,
+    ) -> Result<(), Failure> {
+        let workers = labs[..self.limit()].iter().map(|lab| async {
+            let result = work(lab).await;
+            changed.notify_waiters();
+            result.inspect_err(|_| self.shared.ending.cancel())
+        });
+        let results = tokio::select! {
+            biased;
+            results = join_all(workers) => results,
+            never = self.follow_load(changed) => match never {},
+        };
+        if self.shared.options.stop.soon.is_cancelled() {
+            return Err(
+                Failure::interrupted().hint("The same command with `--resume` goes on from here.")
+            );
+        }
+        let mut failures = results.into_iter().filter_map(Result::err);
+        failures
+            .find(|failure| failure.cause != Cause::Interrupted)
+            .map_or(Ok(()), Err)
+    }
+
     /// Changes the number of copies with the load, and tells the workers.
-    pub async fn follow_load(&self, changed: &Notify) -> Infallible {
+    async fn follow_load(&self, changed: &Notify) -> Infallible {
         if self.capacity.borrow().is_none() {
             return std::future::pending().await;
         }

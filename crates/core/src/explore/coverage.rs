@@ -7,6 +7,7 @@ use super::results::{Exploration, Service, Severity, Trial};
 use super::rules::FAILS_OVER;
 use super::scenarios;
 use super::stack::Stack;
+use super::upgrade::conclusion;
 use crate::event::{Cause, Failure};
 use crate::matrix::{WarningCode, WeakPass};
 
@@ -54,10 +55,13 @@ impl Exploration {
             self.map = other.map;
         }
         classify_members(&mut self);
+        self.upgrade = self.upgrade.or(other.upgrade);
+        conclusion::draw_answers(&mut self);
         self.warnings
             .retain(|warning| other.warnings.iter().any(|same| same.code == warning.code));
         if self.warnings.is_empty() {
-            self.warnings.extend(warn_of_untouched(&self));
+            let weakness = warn_of_untouched(&self).or_else(|| conclusion::find_weakness(&self));
+            self.warnings.extend(weakness);
         }
         self
     }
@@ -89,6 +93,7 @@ impl Exploration {
 
 pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
     classify_members(results);
+    conclusion::draw_answers(results);
     if results.error.is_none() && results.findings.is_empty() {
         results.error = results.unconfirmed.iter().find_map(|finding| {
             let doubt = finding.doubt.as_ref()?;
@@ -169,6 +174,8 @@ fn find_single_point(results: &Exploration, service: &Service) -> Option<String>
 fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
     let (code, message, help) = if results.error.is_some() {
         return None;
+    } else if let Some(weakness) = conclusion::find_weakness(results) {
+        return Some(weakness);
     } else if results
         .experiments
         .iter()
@@ -186,6 +193,8 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
             "Give a command that uses the whole system with `--check`, or a page with `--url`.",
         )
     } else if results.findings.is_empty()
+        // A good upgrade fails no check.
+        && results.upgrade.is_none()
         && !results.experiments.iter().any(|trial| trial.noticed)
         && results.not_covered.without_fault.is_empty()
     {

@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::time::Duration;
 
-use futures::future::join_all;
 use tokio::sync::Notify;
 
 use super::baseline::Baseline;
@@ -89,26 +88,12 @@ impl<'a> Explorer<'a> {
         let schedule = self.schedule();
         self.copies
             .advise_on_budget(schedule.open.len(), schedule.least_time());
-        let workers = labs.iter().map(|lab| async {
-            let result = self.work(lab).await;
-            self.changed.notify_waiters();
-            result.inspect_err(|_| self.shared.ending.cancel())
-        });
-        let results = tokio::select! {
-            biased;
-            results = join_all(workers) => results,
-            never = self.copies.follow_load(&self.changed) => match never {},
-        };
+        let working = self
+            .copies
+            .run_workers(labs, &self.changed, |lab| self.work(lab));
+        let result = working.await;
         self.note_open();
-        if self.shared.options.stop.soon.is_cancelled() {
-            return Err(
-                Failure::interrupted().hint("The same command with `--resume` goes on from here.")
-            );
-        }
-        let mut failures = results.into_iter().filter_map(Result::err);
-        failures
-            .find(|failure| failure.cause != Cause::Interrupted)
-            .map_or(Ok(()), Err)
+        result
     }
 
     async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {

@@ -3,7 +3,8 @@
 //!
 //! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
 //! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms
-//! and merges their breaches, and `coverage` completes the `results`.
+//! and merges their breaches, and `coverage` completes the `results`. With an old release, `upgrade` takes the place of
+//! the explorer.
 
 mod baseline;
 mod copies;
@@ -23,9 +24,10 @@ mod settings;
 mod shared;
 mod stack;
 mod topology;
+mod upgrade;
 
 pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
-pub use results::{Delay, Exploration, Finding, ServiceMap, Severity, Trial};
+pub use results::{Delay, Exploration, Finding, Order, ServiceMap, Severity, Trial, Upgrade};
 pub use run::explore;
 pub use scenarios::list_faults;
 pub use settings::{Concurrency, Settings};

@@ -33,6 +33,9 @@ pub struct Exploration {
     pub map: ServiceMap,
     pub experiments: Vec<Trial>,
     pub single_points_of_failure: Vec<String>,
+    /// Set for `--upgrade-from`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub upgrade: Option<Upgrade>,
     pub not_covered: NotCovered,
     pub warnings: Vec<WeakPass>,
     /// Why it ended early, or failed a gate.
@@ -146,6 +149,36 @@ pub struct Trial {
     /// Whether the last check during the fault passed.
     pub survived: Option<bool>,
     pub seconds: f64,
+}
+
+/// How the working tree can be deployed. Times are seconds, and `None` stands for what is not known.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Upgrade {
+    /// The old release, as the user gave it.
+    pub from: String,
+    /// By suite. It lacks the members that stay as they are.
+    pub changes: BTreeMap<String, Vec<String>>,
+    /// How long the check failed when all members moved at once.
+    pub outage: Option<f64>,
+    pub orders: Vec<Order>,
+    pub has_way_back: Option<bool>,
+    /// Why the cluster has no use for a kind of experiment, by its fault.
+    pub skipped: BTreeMap<String, String>,
+    /// Whether the old check fails on the new release.
+    pub(super) needs_new_check: bool,
+}
+
+/// A deployment that moves one service after another.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Order {
+    pub services: Vec<String>,
+    /// The names of its stages.
+    pub experiments: Vec<String>,
+    pub is_safe: Option<bool>,
+    /// The sum over its stages.
+    pub outage: Option<f64>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

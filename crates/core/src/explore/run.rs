@@ -14,6 +14,7 @@ use super::results::Exploration;
 use super::resume::initial_results;
 use super::shared::{Options, Shared, Update};
 use super::stack::Stack;
+use super::upgrade;
 use crate::event::{Cause, Failure};
 use crate::verdict::text::count_of;
 
@@ -67,15 +68,16 @@ pub async fn explore(
 async fn search<'a>(
     shared: &'a Shared<'a>,
     copies: &'a Copies<'a>,
-    labs: &[Lab<'_>],
+    labs: &[Lab<'a>],
 ) -> Result<(), Failure> {
     shared.stack.template.begin()?;
     remove_abandoned_copies(shared).await?;
+    if shared.stack.is_upgrade() {
+        return upgrade::runner::explore(shared, copies, labs).await;
+    }
     let baseline = baseline::measure(shared, &labs[0]).await?;
     copies.prepare(&labs[0], &baseline.writer).await?;
-    Explorer::new(shared, baseline, copies)
-        .run(&labs[..copies.limit()])
-        .await
+    Explorer::new(shared, baseline, copies).run(labs).await
 }
 
 /// Returns the first failure. An engine that removes all copies at once can exceed the time limit of one

@@ -7,6 +7,7 @@ use super::results::Severity;
 use super::rules::rule::Rule;
 use super::rules::{self, RECOVERS};
 use super::scenarios::list_faults;
+use super::upgrade::promises;
 use crate::config::file_keys::TOP;
 use crate::config::{Config, Node, Place, Problems, Value};
 use crate::matrix::values::fields::Fields;
@@ -14,6 +15,9 @@ use crate::matrix::values::fields::Fields;
 /// With the default limits, a failure that lasts for this time is damage.
 const DAMAGE_AFTER: Duration = Duration::from_secs(120);
 const START_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+
+/// The word of a rule, and its limit. `None` switches it off.
+type RuleChange = (&'static str, Option<Duration>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Concurrency {
@@ -29,6 +33,8 @@ pub struct Settings {
     pub check: Option<String>,
     pub url: Option<String>,
     pub from: Option<String>,
+    pub upgrade_from: Vec<String>,
+    pub upgrade_command: Option<String>,
     pub check_timeout: Option<Duration>,
     pub budget: Option<Duration>,
     pub fail_fast: bool,
@@ -41,8 +47,10 @@ pub struct Settings {
     damage_after: Option<Duration>,
     pub(super) entrance: Vec<String>,
     pub(super) replicas: Option<BTreeMap<String, Vec<String>>>,
-    /// The rules that the file changes. `None` switches one off.
-    pub(super) rules: Vec<(&'static str, Option<Duration>)>,
+    /// The rules that the file changes.
+    pub(super) rules: Vec<RuleChange>,
+    /// Whether each rule of an upgrade is on, if the file says so.
+    pub(super) promises: BTreeMap<&'static str, bool>,
     pub(super) accept: Vec<Acceptance>,
     /// Where the file has each word that can name a member.
     pub(super) places: BTreeMap<String, Place>,
@@ -71,8 +79,13 @@ impl Settings {
                 add_places(node, config, &mut places);
             }
         }
+        let (rules, promises) = fields.inner("rules").map(read_rules).unwrap_or_default();
         let settings = Self {
             places,
+            rules,
+            promises,
+            upgrade_from: fields.texts("upgrade_from").unwrap_or_default(),
+            upgrade_command: fields.command("upgrade_command"),
             prepare: fields.command("prepare"),
             check: fields.command("check"),
             url: fields.text("url"),
@@ -93,7 +106,6 @@ impl Settings {
             damage_after: fields.span("damage_after"),
             entrance: fields.words("entrance").unwrap_or_default(),
             replicas: read_replicas(&mut fields),
-            rules: fields.inner("rules").map(read_rules).unwrap_or_default(),
             accept: read_accepted(&mut fields).unwrap_or_default(),
         };
         if let Some(url) = fields.take("url").filter(|_| settings.check.is_some()) {
@@ -187,7 +199,8 @@ fn read_concurrency(fields: &mut Fields<'_, '_>) -> Option<Concurrency> {
     }
 }
 
-fn read_rules(mut fields: Fields<'_, '_>) -> Vec<(&'static str, Option<Duration>)> {
+/// The rules of faults, and those of an upgrade.
+fn read_rules(mut fields: Fields<'_, '_>) -> (Vec<RuleChange>, BTreeMap<&'static str, bool>) {
     let mut changes = Vec::new();
     for rule in rules::ALL {
         match fields.take(rule.key) {
@@ -197,8 +210,14 @@ fn read_rules(mut fields: Fields<'_, '_>) -> Vec<(&'static str, Option<Duration>
             _ => changes.extend(fields.span(rule.key).map(|limit| (rule.word, Some(limit)))),
         }
     }
+    let mut switches = BTreeMap::new();
+    for promise in promises::ALL {
+        if fields.take(promise.key).is_some() {
+            switches.insert(promise.word, fields.flag(promise.key));
+        }
+    }
     fields.finish("`rules`");
-    changes
+    (changes, switches)
 }
 
 fn read_replicas(fields: &mut Fields<'_, '_>) -> Option<BTreeMap<String, Vec<String>>> {
@@ -213,8 +232,14 @@ fn read_accepted(fields: &mut Fields<'_, '_>) -> Option<Vec<Acceptance>> {
     let list = node
         .as_list()
         .or_else(|| fields.wrong("accept", node, FORM))?;
-    let faults = [list_faults(false), list_faults(true)].concat();
-    let words: Vec<&str> = rules::ALL.iter().map(|rule| rule.word).collect();
+    let faults = [
+        list_faults(false),
+        list_faults(true),
+        promises::FAULTS.into(),
+    ]
+    .concat();
+    let mut words: Vec<&str> = rules::ALL.iter().map(|rule| rule.word).collect();
+    words.extend(promises::ALL.map(|promise| promise.word));
     let read = |item: &'_ Node, mut inner: Fields<'_, '_>| {
         let rule = inner.one_of("rule", &words);
         let (member, fault) = (inner.text("member"), inner.one_of("fault", &faults));

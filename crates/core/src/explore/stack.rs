@@ -3,15 +3,18 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_sdk_tools::compose::{Outline, Project, read_outline};
+use banquet_sdk::releases::WORKING_TREE;
+use banquet_sdk_tools::compose::{Outline, Project, ProjectRelease, read_outline};
 use banquet_sdk_tools::os::ports::is_privileged;
 use banquet_sdk_tools::{os, tool};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::experiments::step::write_release;
 use super::lab::template::{Template, UNFINISHED_FILE};
 use super::results::Finding;
 use super::settings::{Concurrency, Settings};
+use super::upgrade::old_release::OldRelease;
 use crate::config::{self, Problem, Problems, Report};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{self, Command, Plan};
@@ -29,6 +32,10 @@ pub struct Stack {
     pub(super) strict_check: Option<Value>,
     /// The members whose verifier is the check, although the setup does not run it.
     pub(super) added_verifies: Vec<String>,
+    /// Set if it starts at an old release.
+    pub(super) release: Option<OldRelease>,
+    /// For an upgrade: the same cluster at that release.
+    old: Option<Box<Self>>,
     pub report: Report,
 }
 
@@ -45,30 +52,78 @@ impl Stack {
         settings: Settings,
     ) -> Result<Self, config::Error> {
         let root = options.configuration.root.clone();
-        let template = match project.zip(chosen) {
+        let mut template = match project.zip(chosen) {
             Some((project, cluster)) => Template::based_on(options, project, cluster),
             None => Template::of_compose(options, project)?,
         };
-        let session = template.open(&[], true).map_err(without_generated_places)?;
+        let mut old = None;
+        if !settings.upgrade_from.is_empty() {
+            let release = OldRelease::find(&settings.upgrade_from, &root)?;
+            template.release.clone_from(&settings.upgrade_from);
+            let stack = Self::from_template(&template, Some(release), chosen, settings.clone())?;
+            old = Some(stack.into());
+            // The user's cluster may name another release itself.
+            template.release = vec![WORKING_TREE.into()];
+        }
+        let mut stack = Self::from_template(&template, None, chosen, settings)?;
+        stack.old = old;
+        if let Some(project) = project {
+            stack.report = project.configuration().report.clone();
+        }
+        stack.old().check_names()?;
+        Ok(stack)
+    }
+
+    fn from_template(
+        template: &Template,
+        release: Option<OldRelease>,
+        chosen: Option<&Cluster>,
+        settings: Settings,
+    ) -> Result<Self, config::Error> {
+        let session = template.open(&[], true).map_err(|error| {
+            // It would make later commands fail too.
+            if release.is_some() {
+                template.finish();
+            }
+            without_generated_places(error)
+        })?;
         let cluster = session.matrix().clusters.first().cloned();
         let cluster = cluster.ok_or_else(|| {
             Problem::error("the Compose files have no active service")
                 .help("If the services have profiles, set COMPOSE_PROFILES.")
         })?;
         let mut stack = Self {
-            outline: outline_of(&cluster, &root).unwrap_or_default(),
-            report: project.unwrap_or(&session).configuration().report.clone(),
+            outline: outline_of(&cluster, &session.project().root).unwrap_or_default(),
+            report: session.configuration().report.clone(),
             check: None,
             strict_check: None,
             added_verifies: Vec::new(),
             settings,
+            template: template.clone(),
+            old: None,
+            release,
             session,
             cluster,
-            template,
         };
-        stack.check_names()?;
+        // A file without steps has one that does nothing.
+        stack.template.inherited = stack.cluster.steps.len() - 1;
         stack.choose_check(chosen)?;
         Ok(stack)
+    }
+
+    pub(super) fn is_upgrade(&self) -> bool {
+        self.old.is_some()
+    }
+
+    /// The cluster at the old release of an upgrade, or else itself.
+    pub(super) fn old(&self) -> &Self {
+        self.old.as_deref().unwrap_or(self)
+    }
+
+    /// The value of `release` for a command of the user. An absolute path means the same file in all releases.
+    pub(super) fn release_of(&self, command: &str) -> Option<Value> {
+        let is_own = self.settings.from.is_none() && self.portable(command) == command;
+        (self.release.is_some() && is_own).then(|| write_release(&self.template.release))
     }
 
     /// `whole` is the cluster with all of its own steps.
@@ -85,7 +140,11 @@ impl Stack {
             self.strict_check = Some(json!({"command": command, "from": from}));
         }
         if let Some(command) = check.clone().or(request) {
-            self.check = Some(json!({"command": self.portable(&command), "from": from}));
+            let mut keys = json!({"command": self.portable(&command), "from": from});
+            if let Some(release) = self.release_of(&command).filter(|_| check.is_some()) {
+                keys["release"] = release;
+            }
+            self.check = Some(keys);
             return Ok(());
         }
         let has_verifies = !self
@@ -115,7 +174,12 @@ impl Stack {
             replicas,
             ..
         } = &self.settings;
-        let suites = Vec::from_iter(self.members().map(|it| it.suite.as_str()));
+        let members = self
+            .cluster
+            .members
+            .iter()
+            .filter(|member| self.takes_part(member));
+        let suites: Vec<&str> = members.map(|member| member.suite.as_str()).collect();
         let groups = only
             .iter()
             .chain(entrance)
@@ -153,15 +217,24 @@ impl Stack {
                 .is_some_and(|it| it.roles.contains(name))
     }
 
-    pub(super) fn members(&self) -> impl Iterator<Item = &Instance> {
-        let setup = &self.cluster.steps[..self.template.inherited];
-        let is_set_up = |it: &Instance| {
-            setup
-                .iter()
-                .any(|node| node.has(&|step| step.is_on(&it.suite)))
-        };
+    /// The members of its first release.
+    pub(super) fn first_members(&self) -> impl Iterator<Item = &Instance> {
+        let release = self.cluster.first_release();
         let members = self.cluster.members.iter().map(AsRef::as_ref);
-        members.filter(move |it| it.is_compose_service() || setup.is_empty() || is_set_up(it))
+        members.filter(move |member| member.is_in_release(&release))
+    }
+
+    pub(super) fn members(&self) -> impl Iterator<Item = &Instance> {
+        self.first_members()
+            .filter(|member| self.takes_part(member))
+    }
+
+    fn takes_part(&self, member: &Instance) -> bool {
+        let setup = &self.cluster.steps[..self.template.inherited];
+        let mut nodes = setup.iter();
+        member.is_compose_service()
+            || setup.is_empty()
+            || nodes.any(|node| node.has(&|step| step.is_on(&member.suite)))
     }
 
     /// The members that exist without the kitchen, so that faults can harm more than a test.
@@ -288,8 +361,14 @@ pub(super) fn stem(suite: &str) -> &str {
 fn outline_of(cluster: &Cluster, root: &Path) -> Option<Outline> {
     let service = cluster.members.iter().find(|it| it.is_compose_service())?;
     let project =
-        Project::deserialize(&service.driver.section.values["projects"][&cluster.platform]);
-    read_outline(&project.ok()?, root).ok()
+        Project::deserialize(&service.driver.section.values["projects"][&cluster.platform]).ok()?;
+    let words = cluster.first_release();
+    let releases = service.list_releases().iter();
+    let mut releases = releases.filter_map(|entry| ProjectRelease::deserialize(entry).ok());
+    match releases.find(|named| named.release.words == words) {
+        Some(first) => first.read_outline(&project, root).ok(),
+        None => read_outline(&project, root).ok(),
+    }
 }
 
 fn request_command(url: &str, is_local: bool) -> Result<String, Problem> {

@@ -37,12 +37,20 @@ pub(in crate::explore) enum Step {
         to: String,
         by: Duration,
     },
+    /// All that these members send.
+    DelayAll {
+        members: String,
+        by: Duration,
+    },
     Heal,
+    Upgrade(Move),
     Sleep(Duration),
     /// Runs the check for this time, whatever its results are.
     Traffic(Duration),
     /// These steps begin while the check runs without a pause.
     UnderTraffic(Vec<Self>),
+    /// The probe goes on for as long as these steps.
+    During(Probe, Vec<Self>),
     Probe(Probe),
     WaitUntilReady(Duration),
     WaitForPorts {
@@ -52,8 +60,21 @@ pub(in crate::explore) enum Step {
     Prepare {
         command: String,
         from: Option<String>,
+        release: Option<Value>,
     },
     Verify(String),
+}
+
+/// The keys of the step `upgrade`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(in crate::explore) struct Move {
+    pub members: String,
+    /// Empty for the working tree.
+    pub to: Vec<String>,
+    pub command: Option<String>,
+    pub job_delay: Option<Duration>,
+    /// A job that does not succeed meanwhile is left to the next move.
+    pub interruption: Option<Duration>,
 }
 
 /// Runs of the check. The fields are the keys of the step `probe`.
@@ -68,6 +89,8 @@ pub(in crate::explore) struct Probe {
     pub allows_hangs: bool,
     /// Whether the next steps run after its failure.
     pub may_fail: bool,
+    /// Whether the check is that of the working tree, although the cluster has started at another release.
+    pub has_new_check: bool,
 }
 
 impl Probe {
@@ -123,10 +146,15 @@ impl Step {
             Self::Delay { from, to, by } => {
                 json!({"step": format!("delay {from} > {to}"), "by": seconds(*by)})
             }
+            Self::DelayAll { members, by } => {
+                json!({"step": format!("delay {members}"), "by": seconds(*by)})
+            }
             Self::Heal => json!("heal"),
+            Self::Upgrade(keys) => keys.to_value(),
             Self::Sleep(length) => json!(format!("sleep {}", seconds(*length))),
             Self::Traffic(length) => traffic(*length, None, dialect)?,
             Self::UnderTraffic(steps) => under_traffic(steps, dialect)?,
+            Self::During(probe, steps) => during(probe, steps, dialect),
             Self::Probe(probe) => probe.to_value(dialect)?,
             Self::WaitUntilReady(timeout) => json!({
                 "step": format!("wait {}", dialect.members_with_ready.as_ref()?),
@@ -137,13 +165,39 @@ impl Step {
                 "ports": true,
                 "timeout": seconds(*timeout),
             }),
-            Self::Prepare { command, from } => json!({
+            Self::Prepare {
+                command,
+                from,
+                release,
+            } => json!({
                 "step": from.as_ref().map_or("run".into(), |member| format!("exec {member}")),
                 "command": command,
+                "release": release,
                 "timeout": "10m",
             }),
             Self::Verify(suite) => json!(format!("verify {suite}")),
         })
+    }
+}
+
+impl Move {
+    fn to_value(&self) -> Value {
+        json!({
+            "step": format!("upgrade {}", self.members),
+            "to": (!self.to.is_empty()).then(|| write_release(&self.to)),
+            "command": self.command,
+            "delay_jobs": self.job_delay.map(seconds),
+            "interrupt_jobs": self.interruption.map(seconds),
+            "wait": self.interruption.map(|_| false),
+        })
+    }
+}
+
+/// The value of a key that names the release with these `words`.
+pub(in crate::explore) fn write_release(words: &[String]) -> Value {
+    match words {
+        [only] => json!(only),
+        _ => json!(words),
     }
 }
 
@@ -155,6 +209,9 @@ impl Probe {
             USUAL_INTERVAL
         };
         let mut keys = dialect.check?.clone();
+        if self.has_new_check {
+            keys["release"] = Value::Null;
+        }
         keys["within"] = json!(self.within.map(seconds));
         keys["count"] = json!(self.count);
         keys["for"] = json!(self.length.map(seconds));
@@ -175,6 +232,18 @@ fn traffic(length: Duration, interval: Option<Duration>, dialect: &Dialect<'_>) 
     probe
         .to_value(dialect)
         .or_else(|| Step::Sleep(length).to_value(dialect))
+}
+
+fn during(probe: &Probe, steps: &[Step], dialect: &Dialect<'_>) -> Value {
+    let steps: Vec<Value> = steps
+        .iter()
+        .filter_map(|step| step.to_value(dialect))
+        .collect();
+    let mut background = probe.to_value(dialect);
+    if let Some(step) = &mut background {
+        step["probe"]["throughout"] = true.into();
+    }
+    json!({"during": background, "steps": steps})
 }
 
 fn under_traffic(steps: &[Step], dialect: &Dialect<'_>) -> Option<Value> {

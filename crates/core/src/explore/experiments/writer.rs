@@ -8,7 +8,7 @@ use super::experiment::{Experiment, Form};
 use super::script::{Line, Phase, Script};
 use super::step::{Dialect, Probe, Step};
 use super::target::Extent;
-use crate::explore::results::Severity;
+use crate::explore::results::{Finding, Severity};
 use crate::explore::rules::rule::{Case, Purpose, Rule};
 use crate::explore::rules::{self, ANSWERS};
 use crate::explore::stack::Stack;
@@ -83,7 +83,7 @@ impl<'a> Writer<'a> {
             has_services: !self.stack.outline.services.is_empty(),
             members_with_ready: match suites.len() {
                 0 => None,
-                count if count == self.stack.cluster.members.len() => Some("all".into()),
+                count if count == self.stack.first_members().count() => Some("all".into()),
                 _ => Some(suites.join(" ")),
             },
         };
@@ -98,12 +98,17 @@ impl<'a> Writer<'a> {
         let stack = self.stack;
         let mut lines: Vec<Line> = self.wait_for_first_start().into_iter().collect();
         if let Some(command) = &stack.settings.prepare {
+            let release = stack.release_of(command);
             let command = stack.portable(command);
             let from = stack.settings.from.clone();
             lines.push(Line::new(
                 Phase::Prepare,
                 "",
-                Step::Prepare { command, from },
+                Step::Prepare {
+                    command,
+                    from,
+                    release,
+                },
             ));
         }
         for suite in &stack.added_verifies {
@@ -253,6 +258,21 @@ impl<'a> Writer<'a> {
         lines
     }
 
+    /// Writes the file of `finding`, which has the setup and these `lines`.
+    pub fn store_reproducer(&self, finding: &Finding, lines: &[Line]) -> std::io::Result<()> {
+        let command = finding.reproduce_command("kitchen");
+        let title = format!(
+            "{}\n{}\nRun this test in the project: {command}",
+            finding.message, finding.hint
+        );
+        let setup = self.setup();
+        let steps = self.render_steps(setup.iter().chain(lines));
+        let stack = self.stack;
+        stack
+            .template
+            .write_reproducer(&finding.reproducer, &title, &steps, &stack.session)
+    }
+
     pub fn case<'e>(&self, rule: &Rule, experiment: &'e Experiment, purpose: Purpose) -> Case<'e> {
         let settings = &self.stack.settings;
         let mut limit = settings.limit(rule);
@@ -351,11 +371,11 @@ impl<'a> Writer<'a> {
         (!names.is_empty()).then(|| names.join(" "))
     }
 
-    fn hang_limit(&self) -> Duration {
+    pub fn hang_limit(&self) -> Duration {
         self.whole_check() + self.stack.settings.limit(&ANSWERS)
     }
 
-    fn whole_check(&self) -> Duration {
+    pub fn whole_check(&self) -> Duration {
         Duration::from_secs_f64(self.usual_check.as_secs_f64().ceil().max(1.0))
     }
 }

@@ -61,7 +61,7 @@ impl Describer<'_> {
             rule: rule.word.into(),
             severity: Some(breach.severity),
             fault: fault.into(),
-            reproducer: format!("{DIRECTORY}/{}-{}.yml", rule.word, file_stem(&name)),
+            reproducer: name_reproducer(rule.word, &name),
             confirmed: false,
             message: format!("{}{prelude}", breach.message),
             hint: self.find_missing_start(experiment).unwrap_or_default(),
@@ -168,6 +168,11 @@ fn name_with_earlier(experiment: &Experiment, earlier: &[Experiment]) -> (String
             format!(" That follows {} other faults.", all.len()),
         ),
     }
+}
+
+/// Relative to the project.
+pub(in crate::explore) fn name_reproducer(rule: &str, experiment: &str) -> String {
+    format!("{DIRECTORY}/{rule}-{}.yml", file_stem(experiment))
 }
 
 /// A digest stands for what the name loses, so that one reproducer does not replace another.

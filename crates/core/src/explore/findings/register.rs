@@ -111,7 +111,7 @@ impl<'a> Register<'a> {
         }
         if !self.has_known_file(finding) {
             let lines = self.write_test(&suspicion, &Rounds::once(experiment));
-            self.store_reproducer(finding, &lines)?;
+            self.writer.store_reproducer(finding, &lines)?;
         }
         let mut results = self.shared.results.borrow_mut();
         // In a group, the guilty service may be another than the accepted one.
@@ -262,7 +262,7 @@ impl<'a> Register<'a> {
             finding.absorb(other);
             self.withdraw(other);
         }
-        self.store_reproducer(&finding, lines)?;
+        self.writer.store_reproducer(&finding, lines)?;
         let stack = self.shared.stack;
         if stack.accepts(&finding) {
             results.borrow_mut().accepted.push(finding);
@@ -303,19 +303,5 @@ impl<'a> Register<'a> {
         let last = lines.iter().rposition(|line| line.phase == rule.phase);
         lines.truncate(last.map_or(lines.len(), |index| index + 1));
         lines
-    }
-
-    fn store_reproducer(&self, finding: &Finding, lines: &[Line]) -> std::io::Result<()> {
-        let command = finding.reproduce_command("kitchen");
-        let title = format!(
-            "{}\n{}\nRun this test in the project: {command}",
-            finding.message, finding.hint
-        );
-        let setup = self.writer.setup();
-        let steps = self.writer.render_steps(setup.iter().chain(lines));
-        let stack = self.shared.stack;
-        stack
-            .template
-            .write_reproducer(&finding.reproducer, &title, &steps, &stack.session)
     }
 }

@@ -96,7 +96,7 @@ impl<'a> Lab<'a> {
         done: Option<&[Line]>,
         lines: &[Line],
     ) -> Result<Prepared, Failure> {
-        let stack = self.shared.stack;
+        let stack = writer.stack;
         let mut steps = writer.render_steps(done.unwrap_or_default());
         let first_step = stack.template.inherited + steps.len() + 1;
         steps.extend(writer.render_steps(lines));
@@ -205,7 +205,9 @@ impl<'a> Lab<'a> {
         if self.condition.get() == Condition::Absent {
             return Ok(());
         }
-        let Shared { stack, options, .. } = self.shared;
+        // It has the members of both releases.
+        let stack = self.shared.stack.old();
+        let options = self.shared.options;
         let plan = stack
             .plan(Command::Destroy)
             .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;

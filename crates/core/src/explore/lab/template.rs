@@ -11,6 +11,7 @@ use super::secrets::{find_secrets, hide_secrets};
 use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
 use crate::config::{self, Problem};
 use crate::explore::experiments::script::Line;
+use crate::explore::experiments::step::write_release;
 use crate::matrix::{Cluster, list_setup};
 use crate::{Session, SessionOptions};
 
@@ -24,6 +25,7 @@ pub const PROJECT_FILE: &str = ".kitchen/explore/project.yml";
 pub(in crate::explore) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 /// A kitchen file without its steps.
+#[derive(Clone)]
 pub(in crate::explore) struct Template {
     /// The keys of `based_on`, if the cluster is one of the user's file.
     based_on: Option<Vec<(&'static str, Value)>>,
@@ -31,6 +33,8 @@ pub(in crate::explore) struct Template {
     compose: Option<Value>,
     /// The key `secrets` of a file that is not based on the user's.
     declared_secrets: Vec<String>,
+    /// The words of the release at which the cluster starts. Empty if the file names none.
+    pub release: Vec<String>,
     /// The number of the user's own steps that run first.
     pub inherited: usize,
     options: SessionOptions,
@@ -54,7 +58,8 @@ impl Template {
             .iter()
             .any(|member| member.is_compose_service());
         Self {
-            inherited: setup.len(),
+            inherited: 0,
+            release: Vec::new(),
             based_on: Some(vec![
                 ("file", json!(file.to_string_lossy())),
                 ("multisuite", json!(cluster.multisuite)),
@@ -92,6 +97,7 @@ impl Template {
             compose: Some(keys),
             declared_secrets: declared.unwrap_or_default(),
             inherited: 0,
+            release: Vec::new(),
             options,
         })
     }
@@ -116,6 +122,9 @@ impl Template {
                 head += &format!("secrets: {}\n", to_yaml(&json!(self.declared_secrets)));
             }
             head += "multisuites:\n- name: exploration\n";
+        }
+        if !self.release.is_empty() {
+            head += &format!("  release: {}\n", to_yaml(&write_release(&self.release)));
         }
         head + "  steps:\n"
     }

@@ -1,0 +1,186 @@
+//! Reads the run of a stage: what has changed, what was measured, and whether its promise is broken.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banquet_sdk::wording::time;
+
+use super::stage::{Author, OWN_ROUND, Stage};
+use crate::explore::experiments::script::Phase;
+use crate::explore::findings::describe::name_reproducer;
+use crate::explore::lab::copy::Observation;
+use crate::explore::lab::output::Shapes;
+use crate::explore::lab::trace::{Trace, last_error};
+use crate::explore::results::{Evidence, Finding, Severity, Trial};
+use crate::explore::rules::list_crashed;
+use crate::timeline::{Observed, count_messages};
+
+/// The changes of each suite that has any. `None` if the upgrade did not get so far.
+pub(super) fn read_changes(trace: &Trace) -> Option<BTreeMap<String, Vec<String>>> {
+    let mut all: Option<BTreeMap<String, Vec<String>>> = None;
+    for entry in &trace.entries {
+        if let Observed::Upgraded {
+            member, changes, ..
+        } = &entry.observed
+        {
+            let known = all.get_or_insert_default();
+            if let Some(suite) = trace.suite(member).filter(|_| !changes.is_empty()) {
+                known.entry(suite.into()).or_insert_with(|| changes.clone());
+            }
+        }
+    }
+    all
+}
+
+/// Why the run says nothing about its stage.
+pub(super) fn find_doubt(trace: &Trace) -> Option<String> {
+    let failure = trace.failure()?;
+    if trace.last_round() != OWN_ROUND {
+        return Some(format!(
+            "the steps that lead to it have failed: {}",
+            failure.message
+        ));
+    }
+    if trace.last_phase() == Phase::Health {
+        return Some(format!(
+            "the new check does not pass before it: {}",
+            failure.message
+        ));
+    }
+    trace.find_doubt()
+}
+
+/// Why a pass does not show that the stage is safe.
+fn find_gap(stage: &Stage, trace: &Trace) -> Option<String> {
+    let unfinished = trace
+        .entries
+        .iter()
+        .find_map(|entry| match &entry.observed {
+            Observed::FaultIneffective { message, .. } if stage.is_by_command() => {
+                Some(message.clone())
+            }
+            _ => None,
+        });
+    let unmet = || {
+        let (_, period) = trace.probe(Phase::Return)?;
+        let counts = count_messages(&trace.entries, period);
+        let active = counts.iter().filter(|(_, count)| **count > 0);
+        let active: BTreeSet<&str> = active
+            .filter_map(|(instance, _)| trace.suite(instance))
+            .collect();
+        let mut groups = stage.witnesses.iter();
+        let idle =
+            groups.find(|group| !group.iter().any(|member| active.contains(member.as_str())))?;
+        Some(format!(
+            "no traffic was seen to reach {}",
+            idle.join(" or ")
+        ))
+    };
+    unfinished.or_else(unmet)
+}
+
+pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
+    let trace = &seen.trace;
+    let doubt = find_doubt(trace);
+    let has_passed = trace.failure().is_none();
+    let during = trace.repetitions(Phase::Fault);
+    let after = trace.repetitions(Phase::Recovery).filter(|_| has_passed);
+    let first_failure = during
+        .iter()
+        .chain(&after)
+        .find_map(|runs| runs.first_failure);
+    let outage = during.zip(after).map(|(during, after)| {
+        let end = match after.first_failure {
+            Some(_) => after.recovered_at,
+            None => during.recovered_at,
+        };
+        first_failure.map_or(0, |first| end.unwrap_or(after.began).saturating_sub(first))
+    });
+    let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
+    let is_broken = !has_passed && doubt.is_none();
+    Trial {
+        name: stage.name(),
+        subject: Some(seen.subject.clone()),
+        target: stage.target.clone(),
+        fault: stage.fault.into(),
+        variation: "brief".into(),
+        services: Vec::new(),
+        broken: is_broken
+            .then(|| stage.promise.word.into())
+            .into_iter()
+            .collect(),
+        delay: None,
+        undecided: doubt.or_else(|| find_gap(stage, trace).filter(|_| has_passed)),
+        outage: outage.map(seconds),
+        recovery: after.and_then(|runs| Some(seconds(runs.recovered_at? - runs.began))),
+        noticed: first_failure.is_some(),
+        restarted: trace.has_restarts(),
+        survived: during.map(|runs| runs.passing_since.is_some()),
+        seconds: seconds(trace.took.as_micros() as u64),
+    }
+}
+
+/// The unconfirmed finding of a run that has broken the promise of `stage`.
+pub(super) fn describe(
+    author: &Author<'_>,
+    stage: &Stage,
+    seen: &Observation,
+    usual_lines: &Shapes,
+) -> Finding {
+    let trace = &seen.trace;
+    let crashed = list_crashed(trace).into_iter().map(|(member, _)| member);
+    let members: BTreeSet<String> = stage.members.iter().cloned().chain(crashed).collect();
+    let members: Vec<String> = members.into_iter().collect();
+    let failed = trace
+        .repetitions(trace.last_phase())
+        .filter(|runs| !runs.passed);
+    let event = &stage.event;
+    let reason = trace
+        .failure()
+        .and_then(|failure| failure.message.lines().next());
+    let reason = reason.unwrap_or_default().trim_end_matches(['.', ':']);
+    let window = time(author.window);
+    let message = match (trace.last_phase(), failed) {
+        (Phase::Fault, Some(_)) => format!("During {event}, a request is lost."),
+        (Phase::Fault, None) => format!("During {event}, {reason}."),
+        (Phase::Recovery, Some(runs)) if runs.failures == runs.runs => {
+            format!("After {event}, the check still fails {window} later.")
+        }
+        (Phase::Recovery, Some(_)) => {
+            format!("After {event}, some checks still fail {window} later.")
+        }
+        (_, Some(_)) => format!("After {event}, some checks fail."),
+        (_, None) => format!("After {event}, {reason}."),
+    };
+    let error = failed
+        .and_then(last_error)
+        .map(|error| format!("check | {error}"));
+    let new_lines = seen
+        .output
+        .list_new(usual_lines)
+        .quote_for_finding(&members);
+    let rule = stage.promise.word;
+    let fault = stage.fault;
+    let member = stage
+        .members
+        .last()
+        .or(members.first())
+        .cloned()
+        .unwrap_or_default();
+    Finding {
+        rule: rule.into(),
+        severity: Some(Severity::Damage),
+        fault: fault.into(),
+        reproducer: name_reproducer(rule, &stage.name()),
+        confirmed: false,
+        message,
+        hint: String::new(),
+        logs: error.into_iter().chain(new_lines).collect(),
+        accept: format!("{{rule: {rule}, member: {member}, fault: {fault}}}"),
+        shown_by: [(stage.name(), fault.into())].into(),
+        causes: members.iter().cloned().collect(),
+        cumulative: false,
+        doubt: None,
+        evidence: Evidence::default(),
+        members,
+    }
+}

@@ -1,0 +1,143 @@
+//! Groups the members that change, and finds the orders in which a deployment can move them.
+
+use std::collections::BTreeSet;
+
+use crate::explore::results::{ServiceMap, Upgrade};
+use crate::explore::stack::Stack;
+use banquet_sdk_tools::compose::Lifetime;
+
+/// The changed members of one service.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Unit {
+    pub name: String,
+    pub members: Vec<String>,
+    pub is_job: bool,
+    /// The members that must move before it.
+    pub needs: BTreeSet<String>,
+}
+
+impl Unit {
+    pub fn follows(&self, other: &Self) -> bool {
+        self.name != other.name
+            && other
+                .members
+                .iter()
+                .any(|member| self.needs.contains(member))
+    }
+}
+
+/// In the order of the cluster. A member that the new release lacks is in none.
+pub(super) fn list_units(
+    stack: &Stack,
+    upgrade: &Upgrade,
+    map: &ServiceMap,
+    finished_jobs: &BTreeSet<String>,
+) -> Vec<Unit> {
+    let mut units: Vec<Unit> = Vec::new();
+    let suites = stack.members().map(|member| &member.suite);
+    for suite in suites.filter(|suite| upgrade.changes.contains_key(*suite)) {
+        let service = stack.outline.service_of(suite);
+        let measured = map.service_of(suite).map(|service| &service.name);
+        let name = measured
+            .or(service.map(|service| &service.name))
+            .unwrap_or(suite);
+        let index = units.iter().position(|unit| unit.name == *name);
+        let index = index.unwrap_or_else(|| {
+            units.push(Unit::default());
+            units.len() - 1
+        });
+        let unit = &mut units[index];
+        unit.name.clone_from(name);
+        unit.members.push(suite.clone());
+        unit.is_job = finished_jobs.contains(suite)
+            || service.is_some_and(|service| service.lifetime == Lifetime::OneShot);
+        unit.needs.extend(list_needed(stack, suite));
+    }
+    units
+}
+
+/// A service has its `depends_on`. Another member follows those that the setup converges in an earlier step.
+fn list_needed(stack: &Stack, suite: &str) -> Vec<String> {
+    if let Some(service) = stack.outline.service_of(suite) {
+        let needed = stack.outline.list_dependencies(service).into_iter();
+        return needed.flat_map(|other| other.members.clone()).collect();
+    }
+    let first_converge = |suite: &str| {
+        let mut nodes = stack.cluster.steps.iter();
+        nodes.position(|node| node.has(&|step| step.form().provisions && step.is_on(suite)))
+    };
+    let own = first_converge(suite);
+    let others = stack.members().map(|member| member.suite.clone());
+    others
+        .filter(|other| first_converge(other).is_some_and(|step| Some(step) < own))
+        .collect()
+}
+
+/// One order and its reverse, as far as the units allow. Each pair is then tried both ways. Jobs run as early as
+/// they can, because a late one is an experiment of its own.
+pub(super) fn list_orders(units: &[Unit]) -> Vec<Vec<&Unit>> {
+    let mut orders = vec![
+        sort(units.iter().collect()),
+        sort(units.iter().rev().collect()),
+    ];
+    orders.dedup();
+    orders
+}
+
+fn sort(mut pending: Vec<&Unit>) -> Vec<&Unit> {
+    let mut order = Vec::new();
+    while !pending.is_empty() {
+        let next = pending.iter().enumerate().min_by_key(|(_, unit)| {
+            let is_blocked = pending.iter().any(|other| unit.follows(other));
+            let leads_to_job = unit.is_job
+                || pending
+                    .iter()
+                    .any(|other| other.is_job && other.follows(unit));
+            (is_blocked, !leads_to_job)
+        });
+        let index = next.map_or(0, |(index, _)| index);
+        order.push(pending.remove(index));
+    }
+    order
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each text is a unit and those that it needs. `migrate` is a job.
+    fn describe_orders(texts: &[&str]) -> Vec<String> {
+        let read = |text: &&str| {
+            let mut words = text.split(' ').map(String::from);
+            let name = words.next().unwrap();
+            Unit {
+                members: vec![name.clone()],
+                is_job: name == "migrate",
+                needs: words.collect(),
+                name,
+            }
+        };
+        let units: Vec<Unit> = texts.iter().map(read).collect();
+        let describe = |order: &Vec<&Unit>| {
+            let names: Vec<&str> = order.iter().map(|unit| unit.name.as_str()).collect();
+            names.join(" ")
+        };
+        list_orders(&units).iter().map(describe).collect()
+    }
+
+    #[test]
+    fn independent_services_move_in_both_orders_after_the_job() {
+        assert_eq!(
+            describe_orders(&["app", "db", "migrate db", "worker"]),
+            ["db migrate app worker", "db migrate worker app"]
+        );
+    }
+
+    #[test]
+    fn chain_has_one_order() {
+        assert_eq!(
+            describe_orders(&["web app db", "app db", "db"]),
+            ["db app web"]
+        );
+    }
+}

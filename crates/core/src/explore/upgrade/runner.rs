@@ -1,0 +1,391 @@
+//! The course of an upgrade's exploration: the two controls, the plain upgrade, and then each series on a free copy.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeSet, HashSet};
+
+use tokio::sync::Notify;
+
+use super::confirmation::Confirmation;
+use super::judge::{find_doubt, read_changes, summarize};
+use super::old_release::EQUAL_HELP;
+use super::promises::UPGRADE;
+use super::series::{Planner, Program, Series, is_enforced};
+use super::stage::{Author, Stage};
+use crate::event::{Cause, Failure};
+use crate::explore::baseline;
+use crate::explore::copies::Copies;
+use crate::explore::experiments::script::Phase;
+use crate::explore::lab::copy::{Condition, Lab, Observation};
+use crate::explore::lab::output::Shapes;
+use crate::explore::results::{Trial, Upgrade};
+use crate::explore::shared::{Shared, Update};
+
+struct Runner<'a> {
+    shared: &'a Shared<'a>,
+    copies: &'a Copies<'a>,
+    author: Author<'a>,
+    usual_lines: Shapes,
+    finished_jobs: BTreeSet<String>,
+    /// All series of this part.
+    planned: RefCell<Vec<Series>>,
+    /// Those that no copy has taken. `None` until the plain upgrade has its result.
+    queue: RefCell<Option<Vec<Series>>>,
+    /// The experiments after which their series cannot go on, besides those with a finding.
+    dead_ends: RefCell<HashSet<String>>,
+    /// The number of copies that have a series, and may give it back.
+    busy: Cell<usize>,
+    changed: Notify,
+}
+
+pub(in crate::explore) async fn explore<'a>(
+    shared: &'a Shared<'a>,
+    copies: &'a Copies<'a>,
+    labs: &[Lab<'a>],
+) -> Result<(), Failure> {
+    let stack = shared.stack;
+    let from = stack.settings.upgrade_from.join(" ");
+    let explain = |release: &str, failure: Failure| match failure.cause {
+        Cause::Interrupted => failure,
+        _ => failure.prefixed(&format!(
+            "{release} does not work when fresh, so no upgrade was tried"
+        )),
+    };
+    let mut baseline = baseline::measure(shared, &labs[0])
+        .await
+        .map_err(|failure| explain("the new release", failure))?;
+    shared.note(format!(
+        "The new release works when fresh. Starting {from}."
+    ));
+    let writer = baseline::start_old_release(shared, &labs[0], &mut baseline)
+        .await
+        .map_err(|failure| explain(&format!("the old release `{from}`"), failure))?;
+    shared.note(format!("{from} works when fresh."));
+    copies.prepare(&labs[0], &writer).await?;
+    // Only the check has run on these machines.
+    if labs[0].works() {
+        labs[0].condition.set(Condition::New);
+    }
+    {
+        let mut results = shared.results.borrow_mut();
+        results.map = baseline.topology.map(stack);
+        results.upgrade.get_or_insert_default().from = from;
+        (shared.report)(Update::Mapped(&results.map));
+    }
+    let runner = Runner {
+        shared,
+        copies,
+        author: Author::new(writer),
+        usual_lines: baseline.usual_lines,
+        finished_jobs: baseline.topology.finished_jobs,
+        planned: RefCell::default(),
+        queue: RefCell::default(),
+        dead_ends: RefCell::default(),
+        busy: 0.into(),
+        changed: Notify::new(),
+    };
+    let working = copies.run_workers(labs, &runner.changed, |lab| runner.work(lab));
+    let result = working.await;
+    shared.results.borrow_mut().not_covered.not_run = runner.list_open();
+    result
+}
+
+impl<'a> Runner<'a> {
+    async fn work(&self, lab: &Lab<'a>) -> Result<(), Failure> {
+        let mut is_upgraded = lab.number == 0 && self.begin(lab).await?;
+        while !self.shared.ending.is_cancelled() {
+            let may_work = self.copies.may_work(lab);
+            let open = self.queue.borrow().as_ref().map(Vec::len);
+            if let Some(series) = may_work.then(|| self.take_series(is_upgraded)).flatten() {
+                self.busy.set(self.busy.get() + 1);
+                let result = self.run_series(lab, series, is_upgraded).await;
+                self.busy.set(self.busy.get() - 1);
+                self.changed.notify_waiters();
+                is_upgraded = result?;
+            } else if may_work && open.is_none() && lab.condition.get() != Condition::New {
+                self.copies.renew(lab, &self.author.writer).await?;
+            } else if (!may_work || open.is_some()) && lab.condition.get() != Condition::Absent {
+                // Its health checks and servers would go on loading the workstation.
+                lab.destroy().await?;
+                is_upgraded = false;
+            } else if open == Some(0) && self.busy.get() == 0 {
+                break;
+            } else {
+                self.changed.notified().await;
+            }
+        }
+        Ok(())
+    }
+
+    fn plan(&self) -> Program {
+        let results = self.shared.results.borrow();
+        let unknown = Upgrade::default();
+        let upgrade = results.upgrade.as_ref().unwrap_or(&unknown);
+        Planner::new(
+            self.shared.stack,
+            upgrade,
+            &results.map,
+            &self.finished_jobs,
+        )
+        .list_experiments()
+    }
+
+    /// Runs the plain upgrade, and fills the queue. Returns whether `lab` is at the new release.
+    async fn begin(&self, lab: &Lab<'a>) -> Result<bool, Failure> {
+        let plain = Series {
+            stages: vec![self.plan().plain_upgrade],
+            begins_upgraded: false,
+        };
+        self.planned.replace(vec![plain.clone()]);
+        self.plan_the_rest();
+        let is_upgraded = self.run_series(lab, plain.clone(), false).await?;
+        let mut series = self.planned.borrow()[1..].to_vec();
+        if self.is_dead_end(&plain.stages[0]) {
+            series.clear();
+        }
+        self.queue.replace(Some(series));
+        self.changed.notify_waiters();
+        Ok(is_upgraded)
+    }
+
+    /// Takes the changes from the run of the plain upgrade.
+    fn learn(&self, seen: &Observation) -> Result<(), Failure> {
+        let Some(changes) = read_changes(&seen.trace) else {
+            return Ok(());
+        };
+        let stack = self.shared.stack;
+        let has_same_files = stack
+            .old()
+            .release
+            .as_ref()
+            .is_some_and(|old| old.release.root == stack.root());
+        if changes.is_empty() && has_same_files {
+            let from = stack.settings.upgrade_from.join(" ");
+            let message = format!(
+                "the release `{from}` equals the working tree: its variables change no member"
+            );
+            return Err(Failure::new(Cause::Config, message)
+                .hint("Check their names and values.")
+                .hint(EQUAL_HELP));
+        }
+        let old_check = seen.trace.repetitions(Phase::Return);
+        let mut results = self.shared.results.borrow_mut();
+        let upgrade = results.upgrade.get_or_insert_default();
+        upgrade.changes = changes;
+        upgrade.needs_new_check = old_check.is_some_and(|runs| runs.failures == runs.runs);
+        drop(results);
+        self.plan_the_rest();
+        Ok(())
+    }
+
+    fn plan_the_rest(&self) {
+        let program = self.plan();
+        let mut results = self.shared.results.borrow_mut();
+        let Some(upgrade) = results
+            .upgrade
+            .as_mut()
+            .filter(|upgrade| !upgrade.changes.is_empty())
+        else {
+            return;
+        };
+        upgrade.orders = program.orders;
+        upgrade.skipped = program.skipped;
+        let (number, parts) = self.shared.options.part.unwrap_or((1, 1));
+        let mut planned = self.planned.borrow_mut();
+        planned.truncate(1);
+        planned.extend(program.series.into_iter().skip(number - 1).step_by(parts));
+    }
+
+    /// It prefers a series that can use the machines as they are.
+    fn take_series(&self, is_upgraded: bool) -> Option<Series> {
+        let mut queue = self.queue.borrow_mut();
+        let queue = queue.as_mut().filter(|queue| !queue.is_empty())?;
+        let fitting = queue
+            .iter()
+            .position(|series| series.begins_upgraded == is_upgraded);
+        Some(queue.remove(fitting.unwrap_or(0)))
+    }
+
+    /// Returns whether `lab` is at the new release afterwards.
+    async fn run_series(
+        &self,
+        lab: &Lab<'a>,
+        series: Series,
+        is_upgraded: bool,
+    ) -> Result<bool, Failure> {
+        let stages = &series.stages;
+        // The number of stages that the machines have been through.
+        let mut position = (is_upgraded && series.begins_upgraded).then_some(1);
+        let mut repeated = HashSet::new();
+        while let Some(index) = self.find_next(&series) {
+            let stage = &stages[index];
+            if self.shared.started.elapsed() >= self.shared.stack.settings.budget() {
+                return Ok(false);
+            }
+            if position.is_none() {
+                self.copies.renew(lab, &self.author.writer).await?;
+            }
+            if position.is_none() && lab.condition.get() != Condition::New {
+                self.queue.borrow_mut().get_or_insert_default().push(series);
+                return Ok(false);
+            }
+            let lead = &stages[position.unwrap_or(0)..index];
+            let Some(seen) = self.run_stage(lab, lead, stage).await? else {
+                return Ok(false);
+            };
+            position = seen.trace.failure().is_none().then_some(index + 1);
+            match find_doubt(&seen.trace) {
+                Some(doubt) if repeated.insert(index) => {
+                    self.shared
+                        .note(format!("{} runs again: {doubt}", stage.name()));
+                }
+                _ => self.settle(lab, &stages[..index], stage, &seen).await?,
+            }
+        }
+        Ok(position == Some(stages.len()))
+    }
+
+    /// The index of its first stage without a result, unless one before that ends the series.
+    fn find_next(&self, series: &Series) -> Option<usize> {
+        let mut stages = series
+            .stages
+            .iter()
+            .take_while(|stage| !self.is_dead_end(stage));
+        stages.position(|stage| !self.has_result(stage))
+    }
+
+    fn has_result(&self, stage: &Stage) -> bool {
+        let name = stage.name();
+        let results = self.shared.results.borrow();
+        results.experiments.iter().any(|trial| trial.name == name)
+    }
+
+    fn is_dead_end(&self, stage: &Stage) -> bool {
+        let name = stage.name();
+        let results = self.shared.results.borrow();
+        let mut known = results.findings.iter().chain(&results.accepted);
+        self.dead_ends.borrow().contains(&name)
+            || known
+                .any(|finding| finding.fault == stage.fault && finding.shown_by.contains_key(&name))
+    }
+
+    /// Returns `None` if the cluster cannot have its steps.
+    async fn run_stage(
+        &self,
+        lab: &Lab<'_>,
+        lead: &[Stage],
+        stage: &Stage,
+    ) -> Result<Option<Observation>, Failure> {
+        let writer = &self.author.writer;
+        let name = stage.name();
+        let is_plain = stage.fault == UPGRADE;
+        let mut lines = self.author.write(lead, stage, false);
+        if is_plain
+            && writer
+                .check
+                .is_some_and(|check| !check["release"].is_null())
+        {
+            lines.push(self.author.write_old_check());
+        }
+        let refusal = match lab.run_lines(writer, &name, &lines).await {
+            Ok(seen) => match seen
+                .trace
+                .failure()
+                .filter(|failure| failure.cause == Cause::Config)
+            {
+                Some(failure) => failure.clone(),
+                None if is_plain => return self.learn(&seen).map(|()| Some(seen)),
+                None => return Ok(Some(seen)),
+            },
+            Err(failure) => failure,
+        };
+        if is_plain || refusal.cause != Cause::Config {
+            return Err(refusal);
+        }
+        self.dead_ends.borrow_mut().insert(name.clone());
+        let gaps = &mut self.shared.results.borrow_mut().not_covered;
+        gaps.unsupported.insert(name, refusal.message);
+        Ok(None)
+    }
+
+    /// Files the result of `stage`, which has followed the `earlier` ones.
+    async fn settle(
+        &self,
+        lab: &Lab<'a>,
+        earlier: &[Stage],
+        stage: &Stage,
+        seen: &Observation,
+    ) -> Result<(), Failure> {
+        let shared = self.shared;
+        // Only now are the members of the plain upgrade known.
+        let plain = (stage.fault == UPGRADE).then(|| self.plan().plain_upgrade);
+        let stage = plain.as_ref().unwrap_or(stage);
+        let name = stage.name();
+        let has_failed = seen.trace.failure().is_some();
+        // Two orders can begin alike, and run at the same time.
+        if self.has_result(stage) && (!has_failed || self.is_dead_end(stage)) {
+            return Ok(());
+        }
+        if let Some(failure) = seen
+            .trace
+            .failure()
+            .filter(|_| plain.is_some() && find_doubt(&seen.trace).is_some())
+        {
+            return Err(failure.clone().prefixed("the upgrade could not be tried"));
+        }
+        if has_failed {
+            self.dead_ends.borrow_mut().insert(name.clone());
+        }
+        let trial = summarize(stage, seen);
+        let is_broken = !trial.broken.is_empty();
+        self.add_trial(&trial);
+        let is_promised = is_enforced(stage.promise, shared.stack, &shared.results.borrow().map);
+        if is_broken && is_promised {
+            let confirmation = Confirmation {
+                shared,
+                author: self.author,
+                usual_lines: &self.usual_lines,
+                lab,
+                earlier,
+            };
+            confirmation.file(stage, seen).await?;
+            // From now on, its finding ends the series, if it has one.
+            self.dead_ends.borrow_mut().remove(&name);
+        }
+        Ok(shared.store()?)
+    }
+
+    fn add_trial(&self, trial: &Trial) {
+        let mut results = self.shared.results.borrow_mut();
+        results.experiments.retain(|other| other.name != trial.name);
+        results.experiments.push(trial.clone());
+        let done = results.experiments.len();
+        drop(results);
+        let total = done + self.list_open().len();
+        (self.shared.report)(Update::Tried { trial, done, total });
+    }
+
+    /// The names of the experiments that could still run.
+    fn list_open(&self) -> Vec<String> {
+        let planned = self.planned.borrow();
+        let mut plain = planned.iter().take(1).flat_map(|series| &series.stages);
+        if plain.any(|stage| self.is_dead_end(stage)) {
+            return Vec::new();
+        }
+        let mut names = Vec::new();
+        for series in planned.iter() {
+            let reachable = series
+                .stages
+                .iter()
+                .take_while(|stage| !self.is_dead_end(stage));
+            for name in reachable
+                .filter(|stage| !self.has_result(stage))
+                .map(Stage::name)
+            {
+                if !names.contains(&name) {
+                    names.push(name);
+                }
+            }
+        }
+        names
+    }
+}

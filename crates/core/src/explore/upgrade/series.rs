@@ -1,0 +1,475 @@
+//! Lists the experiments of an upgrade. Those of a series run one after another on the same machines.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::order::{Unit, list_orders, list_units};
+use super::promises::{self, COEXISTS, DRAINS, Promise, ROLLS_BACK, UPGRADES};
+use super::stage::{Side, Stage, Traffic};
+use crate::explore::experiments::step::{Move, Step};
+use crate::explore::results::{Order, Service, ServiceMap, Upgrade};
+use crate::explore::stack::Stack;
+
+const ALL: &str = "all";
+/// The time in which the check leaves jobs for consumers that are off.
+const BACKLOG_TIME: Duration = Duration::from_secs(2);
+/// The time in which clients take a replica back, before the next one restarts.
+const SETTLING_TIME: Duration = Duration::from_secs(2);
+const THOROUGH_SETTLING_TIME: Duration = Duration::from_secs(15);
+const JOB_DELAY: Duration = Duration::from_secs(20);
+/// Each answer to a job takes longer than the time between two kills, so one kill falls into each wait.
+const ANSWER_DELAY: Duration = Duration::from_millis(150);
+const KILL_STEP: Duration = Duration::from_millis(120);
+
+#[derive(Clone, Debug)]
+pub(super) struct Series {
+    /// From the old release to the new one.
+    pub stages: Vec<Stage>,
+    /// Whether its first stage is the plain upgrade, for which any machines at the new release can stand.
+    pub begins_upgraded: bool,
+}
+
+pub(super) struct Program {
+    pub plain_upgrade: Stage,
+    /// All other experiments.
+    pub series: Vec<Series>,
+    pub orders: Vec<Order>,
+    /// Why the cluster has no use for a kind of experiment, by its fault.
+    pub skipped: BTreeMap<String, String>,
+}
+
+pub(super) struct Planner<'a> {
+    /// At the new release.
+    stack: &'a Stack,
+    upgrade: &'a Upgrade,
+    map: &'a ServiceMap,
+    units: Vec<Unit>,
+}
+
+/// Whether a broken `promise` is a finding.
+pub(super) fn is_enforced(promise: &Promise, stack: &Stack, map: &ServiceMap) -> bool {
+    let has_replicas = map.services.iter().any(|service| service.members.len() > 1);
+    let written = stack.settings.promises.get(promise.word).copied();
+    written.unwrap_or(has_replicas || !promise.needs_replicas)
+}
+
+impl<'a> Planner<'a> {
+    /// Before the plain upgrade has run, `upgrade` has no changes.
+    pub fn new(
+        stack: &'a Stack,
+        upgrade: &'a Upgrade,
+        map: &'a ServiceMap,
+        finished_jobs: &BTreeSet<String>,
+    ) -> Self {
+        Self {
+            units: list_units(stack, upgrade, map, finished_jobs),
+            stack,
+            upgrade,
+            map,
+        }
+    }
+
+    fn plain_upgrade(&self) -> Stage {
+        let mut stage = self.whole_move();
+        // It then depends on luck whether a service meets the migration, and a reproducer must not.
+        if let Some(slow) = self.slow_migration() {
+            stage.substitutes = vec![self.safe_upgrade(), slow, stage.clone()];
+        }
+        stage
+    }
+
+    pub fn list_experiments(&self) -> Program {
+        let mut program = Program {
+            plain_upgrade: self.plain_upgrade(),
+            series: Vec::new(),
+            orders: Vec::new(),
+            skipped: BTreeMap::new(),
+        };
+        let upgraded = |stages: Vec<Stage>| Series {
+            stages: [self.safe_upgrade()].into_iter().chain(stages).collect(),
+            begins_upgraded: true,
+        };
+        let single = |stage: Stage| Series {
+            stages: vec![stage],
+            begins_upgraded: false,
+        };
+        let restarts = self.list_restarts();
+        program
+            .series
+            .extend(restarts.into_iter().map(|stage| upgraded(vec![stage])));
+        program.series.push(upgraded(self.back_and_forward()));
+        if self.stack.settings.upgrade_command.is_none() {
+            self.add_orders(&mut program);
+            let others = [
+                self.slow_migration(),
+                self.interrupted_migration(),
+                self.waiting_jobs(),
+            ];
+            program
+                .series
+                .extend(others.into_iter().flatten().map(single));
+        }
+        for fault in promises::FAULTS {
+            let mut stages = program.series.iter().flat_map(|series| &series.stages);
+            if !stages.any(|stage| stage.fault == fault) {
+                program
+                    .skipped
+                    .insert(fault.into(), self.explain_absence(fault).into());
+            }
+        }
+        program
+    }
+
+    fn explain_absence(&self, fault: &str) -> &'static str {
+        let needs_check = [promises::MIXED, promises::REDEPLOY, promises::WAITING_JOBS];
+        match fault {
+            _ if self.stack.check.is_none() && needs_check.contains(&fault) => "there is no check",
+            promises::REDEPLOY if self.stack.settings.promises.get(DRAINS.word) == Some(&false) => {
+                "its rule is off"
+            }
+            promises::REDEPLOY => "no replica changes that others could stand in for",
+            _ if self.stack.settings.upgrade_command.is_some() => {
+                "the project's own command moves all members"
+            }
+            promises::MIXED => "only one member changes",
+            promises::WAITING_JOBS => "no service changes that only takes jobs from a queue",
+            _ if self.list_jobs().next().is_none() => "no job changes",
+            promises::SLOW_MIGRATION => "all services that change wait for it",
+            _ => "`only` leaves the job out",
+        }
+    }
+
+    fn move_of(&self, members: &str) -> Move {
+        Move {
+            members: members.into(),
+            command: self
+                .stack
+                .settings
+                .upgrade_command
+                .as_ref()
+                .map(|command| self.stack.portable(command)),
+            ..Move::default()
+        }
+    }
+
+    fn whole_move(&self) -> Stage {
+        Stage {
+            fault: promises::UPGRADE,
+            target: ALL.into(),
+            promise: &UPGRADES,
+            event: format!("the upgrade from {}", self.upgrade.from),
+            members: self.upgrade.changes.keys().cloned().collect(),
+            moves: vec![Step::Upgrade(self.move_of(ALL))],
+            traffic: Traffic::Lenient,
+            checks: [Side::Old, Side::New],
+            is_mixed: false,
+            witnesses: Vec::new(),
+            substitutes: Vec::new(),
+        }
+    }
+
+    /// The plain upgrade, in which no service can overtake a job.
+    fn safe_upgrade(&self) -> Stage {
+        let mut stage = self.whole_move();
+        stage.traffic = Traffic::Absent;
+        if self.slow_migration().is_some() {
+            let jobs = self.move_of(&list_members(self.list_jobs()).join(" "));
+            stage.moves.insert(0, Step::Upgrade(jobs));
+        }
+        stage
+    }
+
+    fn back_and_forward(&self) -> Vec<Stage> {
+        let from = &self.upgrade.from;
+        let back = Move {
+            to: self.stack.settings.upgrade_from.clone(),
+            ..self.move_of(ALL)
+        };
+        let rollback = Stage {
+            fault: promises::ROLLBACK,
+            promise: &ROLLS_BACK,
+            event: format!("the way back to {from}"),
+            moves: vec![Step::Upgrade(back)],
+            checks: [Side::New, Side::Old],
+            ..self.whole_move()
+        };
+        let forward = Stage {
+            fault: promises::FORWARD,
+            promise: &ROLLS_BACK,
+            event: format!("the second upgrade from {from}"),
+            ..self.whole_move()
+        };
+        vec![rollback, forward]
+    }
+
+    /// The upgrade itself stops only old members, so it cannot show how the new ones end.
+    fn list_restarts(&self) -> Vec<Stage> {
+        let settings = &self.stack.settings;
+        if self.stack.check.is_none() || !is_enforced(&DRAINS, self.stack, self.map) {
+            return Vec::new();
+        }
+        let is_demanded = settings.promises.contains_key(DRAINS.word);
+        let mut stages = Vec::new();
+        for unit in self.units.iter().filter(|unit| !unit.is_job) {
+            let service = self.map.service_of(&unit.members[0]);
+            let mut members = unit.members.clone();
+            members.retain(|member| {
+                let has_standby = service.is_some_and(|service| self.has_standby(service, member));
+                (has_standby || is_demanded) && self.is_chosen(member)
+            });
+            if !members.is_empty() {
+                stages.push(Stage {
+                    substitutes: vec![self.restart(&unit.name, &members, THOROUGH_SETTLING_TIME)],
+                    ..self.restart(&unit.name, &members, SETTLING_TIME)
+                });
+            }
+        }
+        stages
+    }
+
+    /// If the check asks a member directly, it is the check that would have to fail over.
+    fn has_standby(&self, service: &Service, member: &String) -> bool {
+        let is_hidden = service.entrances.is_empty() || self.map.has_clients(&service.name);
+        service.members.len() > 1 && is_hidden && !service.entrances.contains(member)
+    }
+
+    fn is_chosen(&self, member: &String) -> bool {
+        let settings = &self.stack.settings;
+        let mut names = settings.only.iter();
+        let is_named =
+            settings.only.is_empty() || names.any(|name| self.stack.is_named(member, name));
+        is_named && settings.from.as_ref() != Some(member)
+    }
+
+    fn restart(&self, service: &str, members: &[String], pause: Duration) -> Stage {
+        let turns = members.iter().map(|member| {
+            [
+                Step::Sleep(pause),
+                Step::Stop(member.clone()),
+                Step::StartAndWait(member.clone()),
+            ]
+        });
+        Stage {
+            fault: promises::REDEPLOY,
+            target: service.into(),
+            promise: &DRAINS,
+            event: format!("a polite restart of the new {service}, one member at a time"),
+            members: members.into(),
+            moves: turns.flatten().skip(1).collect(),
+            traffic: Traffic::Strict,
+            checks: [Side::New, Side::New],
+            ..self.whole_move()
+        }
+    }
+
+    fn add_orders(&self, program: &mut Program) {
+        for order in list_orders(&self.units) {
+            let stages = self.list_mixed_stages(&order);
+            if stages.len() < 2 || self.stack.check.is_none() {
+                continue;
+            }
+            program.orders.push(Order {
+                services: order.iter().map(|unit| unit.name.clone()).collect(),
+                experiments: stages.iter().map(Stage::name).collect(),
+                ..Order::default()
+            });
+            program.series.push(Series {
+                stages,
+                begins_upgraded: false,
+            });
+        }
+    }
+
+    /// It stops after each unit, and after the first of its replicas.
+    fn list_mixed_stages(&self, order: &[&Unit]) -> Vec<Stage> {
+        let mut stages = Vec::new();
+        for (index, unit) in order.iter().enumerate() {
+            let done = &order[..index];
+            let (first, others) = unit.members.split_at(1);
+            if !others.is_empty() {
+                stages.push(Stage {
+                    witnesses: vec![first.into(), others.into()],
+                    ..self.mixed_stage(done, &first[0], first)
+                });
+            }
+            stages.push(self.mixed_stage(done, &unit.name, &unit.members));
+        }
+        if let Some(last) = stages.last_mut() {
+            last.event = format!("an upgrade in the order {}", last.target);
+            last.moves = vec![Step::Upgrade(self.move_of(ALL))];
+            last.checks[1] = Side::New;
+            last.is_mixed = false;
+        }
+        stages
+    }
+
+    fn mixed_stage(&self, done: &[&Unit], name: &str, members: &[String]) -> Stage {
+        let names: Vec<&str> = done
+            .iter()
+            .map(|unit| unit.name.as_str())
+            .chain([name])
+            .collect();
+        let target = names.join(", ");
+        // A check that names its version can judge only the members of its own.
+        let side = if self.upgrade.needs_new_check {
+            Side::New
+        } else {
+            Side::Old
+        };
+        Stage {
+            fault: promises::MIXED,
+            promise: &COEXISTS,
+            event: format!("an upgrade of only {target}"),
+            target,
+            members: [list_members(done.iter().copied()), members.into()].concat(),
+            moves: vec![Step::Upgrade(self.move_of(&members.join(" ")))],
+            checks: [side, side],
+            is_mixed: true,
+            ..self.whole_move()
+        }
+    }
+
+    fn list_jobs(&self) -> impl Iterator<Item = &Unit> {
+        self.units.iter().filter(|unit| unit.is_job)
+    }
+
+    /// A whole upgrade with other moves, and without traffic.
+    fn disturbed(
+        &self,
+        fault: &'static str,
+        units: &[&Unit],
+        how: &str,
+        moves: Vec<Step>,
+    ) -> Stage {
+        let names: Vec<&str> = units.iter().map(|unit| unit.name.as_str()).collect();
+        let target = names.join(", ");
+        Stage {
+            fault,
+            event: format!("an upgrade from {} {how} {target}", self.upgrade.from),
+            target,
+            members: list_members(units.iter().copied()),
+            moves,
+            traffic: Traffic::Absent,
+            ..self.whole_move()
+        }
+    }
+
+    fn slow_migration(&self) -> Option<Stage> {
+        let outline = &self.stack.outline;
+        let service_of = |unit: &Unit| outline.service_of(&unit.members[0]);
+        let overtakes = |unit: &Unit, job: &Unit| {
+            let services = service_of(unit).zip(service_of(job));
+            !job.follows(unit)
+                && services.is_some_and(|(own, job)| !outline.waits_for(own, &job.name))
+        };
+        let servers = self.units.iter().filter(|unit| !unit.is_job);
+        let early: Vec<&Unit> = servers
+            .filter(|unit| self.list_jobs().any(|job| overtakes(unit, job)))
+            .collect();
+        if early.is_empty() || self.stack.settings.upgrade_command.is_some() {
+            return None;
+        }
+        let jobs: Vec<&Unit> = self.list_jobs().collect();
+        let delayed = Move {
+            job_delay: Some(JOB_DELAY),
+            ..self.move_of(ALL)
+        };
+        let mut stage = self.disturbed(
+            promises::SLOW_MIGRATION,
+            &jobs,
+            "with a slow",
+            vec![Step::Upgrade(delayed)],
+        );
+        stage.members.splice(..0, list_members(early));
+        Some(stage)
+    }
+
+    fn interrupted_migration(&self) -> Option<Stage> {
+        let jobs: Vec<&Unit> = self
+            .list_jobs()
+            .filter(|job| self.is_chosen(&job.members[0]))
+            .collect();
+        if jobs.is_empty() {
+            return None;
+        }
+        let is_needed = |member: &String| jobs.iter().any(|job| job.needs.contains(member));
+        let running = || {
+            self.map
+                .services
+                .iter()
+                .flat_map(|service| &service.members)
+        };
+        let mut servers: Vec<String> = running()
+            .filter(|member| is_needed(member))
+            .cloned()
+            .collect();
+        if servers.is_empty() {
+            let backends = self
+                .map
+                .services
+                .iter()
+                .filter(|service| self.map.servers_of(&service.name).next().is_none());
+            servers.extend(backends.flat_map(|service| service.members.clone()));
+        }
+        let mut moves = Vec::new();
+        if !servers.is_empty() {
+            let members = servers.join(" ");
+            // A new container would lose the delay.
+            if servers
+                .iter()
+                .any(|server| self.upgrade.changes.contains_key(server))
+            {
+                moves.push(Step::Upgrade(self.move_of(&members)));
+            }
+            moves.push(Step::DelayAll {
+                members,
+                by: ANSWER_DELAY,
+            });
+        }
+        let interrupted = Move {
+            interruption: Some(KILL_STEP),
+            ..self.move_of(&list_members(jobs.iter().copied()).join(" "))
+        };
+        moves.push(Step::Upgrade(interrupted));
+        moves.extend((!servers.is_empty()).then_some(Step::Heal));
+        moves.push(Step::Upgrade(self.move_of(ALL)));
+        Some(self.disturbed(
+            promises::INTERRUPTED_MIGRATION,
+            &jobs,
+            "that has interrupted",
+            moves,
+        ))
+    }
+
+    fn waiting_jobs(&self) -> Option<Stage> {
+        let requested = self.map.list_requested();
+        let is_consumer = |unit: &&Unit| {
+            let exists = |member: &String| self.stack.old().outline.service_of(member).is_some();
+            !requested.contains(&unit.name)
+                && self.map.servers_of(&unit.name).next().is_some()
+                && unit.members.iter().all(exists)
+        };
+        let consumers: Vec<&Unit> = self.units.iter().filter(is_consumer).collect();
+        if consumers.is_empty() || self.stack.check.is_none() {
+            return None;
+        }
+        let mut moves = vec![
+            Step::Stop(list_members(consumers.iter().copied()).join(" ")),
+            Step::Traffic(BACKLOG_TIME),
+        ];
+        moves.extend(self.safe_upgrade().moves);
+        Some(self.disturbed(
+            promises::WAITING_JOBS,
+            &consumers,
+            "with old jobs that wait for",
+            moves,
+        ))
+    }
+}
+
+fn list_members<'a>(units: impl IntoIterator<Item = &'a Unit>) -> Vec<String> {
+    units
+        .into_iter()
+        .flat_map(|unit| unit.members.clone())
+        .collect()
+}

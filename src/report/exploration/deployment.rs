@@ -1,0 +1,164 @@
+//! The table of an upgrade, which answers "how can I deploy this?".
+
+use std::collections::BTreeMap;
+
+use banquet_core::explore::{Exploration, Order, Trial, Upgrade};
+
+use super::table::{list, shown_by};
+
+pub const TITLES: [&str; 3] = ["question", "answer", "details"];
+pub const LEGEND: &str = "An answer in capitals is a finding. The outage is the time in which the check failed.\nLong locks on large tables show only if `--prepare` stores that much data.";
+
+/// The faults of the rows after the orders, each with its question.
+const QUESTIONS: [(&str, &str); 6] = [
+    ("rollback", "go back"),
+    ("forward", "go forward again"),
+    ("redeploy", "restart a new replica"),
+    ("waiting-jobs", "upgrade with waiting jobs"),
+    ("slow-migration", "upgrade with a slow migration"),
+    ("interrupted-migration", "interrupt the migration"),
+];
+const IN_TURN: &str = "upgrade in turn";
+
+pub struct Row<'a> {
+    pub question: String,
+    pub answer: &'static str,
+    pub details: String,
+    /// The experiment that has decided it.
+    pub trial: Option<&'a Trial>,
+}
+
+impl Row<'_> {
+    pub fn cells(&self) -> [String; 3] {
+        [
+            self.question.clone(),
+            self.answer.into(),
+            self.details.clone(),
+        ]
+    }
+
+    fn without_trial(question: &str, reason: &str) -> Self {
+        Self {
+            question: question.into(),
+            answer: "not tried",
+            details: reason.into(),
+            trial: None,
+        }
+    }
+}
+
+pub fn describe_title(upgrade: &Upgrade) -> String {
+    format!("How to deploy over {}", upgrade.from)
+}
+
+/// One line for the members that have the same changes.
+pub fn describe_changes(upgrade: &Upgrade) -> Vec<String> {
+    let mut groups: BTreeMap<&Vec<String>, Vec<String>> = BTreeMap::new();
+    for (member, changes) in &upgrade.changes {
+        groups.entry(changes).or_default().push(member.clone());
+    }
+    let describe = |(changes, members): (&Vec<String>, Vec<String>)| {
+        format!("{}: {}", list(&members), changes.join(", "))
+    };
+    groups.into_iter().map(describe).collect()
+}
+
+pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>> {
+    let list_trials = |fault: &'static str| {
+        results
+            .experiments
+            .iter()
+            .filter(move |trial| trial.fault == fault)
+    };
+    let mut rows = Vec::new();
+    for trial in list_trials("upgrade") {
+        rows.push(describe_trial(results, "upgrade all at once".into(), trial));
+    }
+    rows.extend(
+        upgrade
+            .orders
+            .iter()
+            .map(|order| describe_order(results, order)),
+    );
+    rows.extend(
+        upgrade
+            .skipped
+            .get("mixed")
+            .map(|reason| Row::without_trial(IN_TURN, reason)),
+    );
+    for (fault, question) in QUESTIONS {
+        let count = rows.len();
+        for trial in list_trials(fault) {
+            let question = match trial.target.as_str() {
+                "all" => question.into(),
+                target => format!("{question}: {target}"),
+            };
+            rows.push(describe_trial(results, question, trial));
+        }
+        if rows.len() == count && !upgrade.changes.is_empty() {
+            let reason = upgrade.skipped.get(fault).map_or("", String::as_str);
+            rows.push(Row::without_trial(question, reason));
+        }
+    }
+    rows
+}
+
+fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial) -> Row<'a> {
+    let rules = trial.broken.join(", ");
+    let (answer, details) = match results.is_safe(trial) {
+        Some(true) => ("safe", describe_outage(trial.outage)),
+        Some(false) if shown_by(&results.findings, trial).is_some() => {
+            ("UNSAFE", format!("breaks `{rules}`"))
+        }
+        Some(false) if shown_by(&results.accepted, trial).is_some() => {
+            ("unsafe", "accepted".into())
+        }
+        Some(false) => ("unsafe", format!("the rule `{rules}` is off")),
+        None => (
+            "unknown",
+            trial
+                .undecided
+                .clone()
+                .unwrap_or("it failed once, and not on new machines".into()),
+        ),
+    };
+    Row {
+        question,
+        answer,
+        details,
+        trial: Some(trial),
+    }
+}
+
+fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Row<'a> {
+    let question = format!("{IN_TURN}: {}", order.services.join(", "));
+    let find = |name: &String| results.experiments.iter().find(|trial| trial.name == *name);
+    let trials: Vec<&Trial> = order.experiments.iter().filter_map(find).collect();
+    let deciding = trials
+        .iter()
+        .rfind(|trial| results.is_safe(trial) == order.is_safe);
+    let Some(trial) = deciding else {
+        return Row::without_trial(
+            &question,
+            if trials.is_empty() {
+                ""
+            } else {
+                "only its first stages ran"
+            },
+        );
+    };
+    let mut row = describe_trial(results, question, trial);
+    row.details = match order.is_safe {
+        Some(true) => describe_outage(order.outage),
+        _ => format!("after {}: {}", trial.target, row.details),
+    };
+    row
+}
+
+fn describe_outage(outage: Option<f64>) -> String {
+    match outage {
+        Some(seconds) if seconds > 0.0 => format!("outage {seconds:.1}s"),
+        Some(_) => "no outage".into(),
+        None => String::new(),
+    }
+}
