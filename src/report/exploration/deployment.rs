@@ -16,8 +16,9 @@ const QUESTIONS: [(&str, &str); 6] = [
     ("redeploy", "restart a new replica"),
     ("waiting-jobs", "upgrade with waiting jobs"),
     ("slow-migration", "upgrade with a slow migration"),
-    ("interrupted-migration", "interrupt the migration"),
+    (INTERRUPTION, "interrupt the migration"),
 ];
+const INTERRUPTION: &str = "interrupted-migration";
 const IN_TURN: &str = "upgrade in turn";
 
 pub struct Row<'a> {
@@ -96,16 +97,31 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
             rows.push(describe_trial(results, question, trial));
         }
         if rows.len() == count && !upgrade.changes.is_empty() {
-            let reason = upgrade.skipped.get(fault).map_or("", String::as_str);
+            let reason = upgrade
+                .skipped
+                .get(fault)
+                .map_or(explain_gap(results), String::as_str);
             rows.push(Row::without_trial(question, reason));
         }
     }
     rows
 }
 
+/// Why an experiment that was planned has not run.
+fn explain_gap(results: &Exploration) -> &'static str {
+    if results.not_covered.not_run.is_empty() && results.not_covered.unsupported.is_empty() {
+        "it needs a step that has failed"
+    } else {
+        "see what was not covered"
+    }
+}
+
 fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial) -> Row<'a> {
     let rules = trial.broken.join(", ");
     let (answer, details) = match results.is_safe(trial) {
+        Some(true) if trial.fault == INTERRUPTION => {
+            ("safe", "as far as kills at growing times can show".into())
+        }
         Some(true) => ("safe", describe_outage(trial.outage)),
         Some(false) if shown_by(&results.findings, trial).is_some() => {
             ("UNSAFE", format!("breaks `{rules}`"))
@@ -138,14 +154,7 @@ fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Row<'a> {
         .iter()
         .rfind(|trial| results.is_safe(trial) == order.is_safe);
     let Some(trial) = deciding else {
-        return Row::without_trial(
-            &question,
-            if trials.is_empty() {
-                ""
-            } else {
-                "only its first stages ran"
-            },
-        );
+        return Row::without_trial(&question, explain_gap(results));
     };
     let mut row = describe_trial(results, question, trial);
     row.details = match order.is_safe {

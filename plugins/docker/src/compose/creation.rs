@@ -136,11 +136,23 @@ pub async fn start_built(
     options: &[&str],
     limit: Duration,
 ) -> Result<(), StartError> {
+    let deadline = Instant::now() + limit;
+    launch(stack, model, subjects, options, limit).await?;
+    settle(stack.engine, subjects, deadline).await
+}
+
+/// Like [`start_built`], but it waits only for what `depends_on` demands.
+pub async fn launch(
+    stack: &Stack<'_>,
+    model: &Value,
+    subjects: &[Subject],
+    options: &[&str],
+    limit: Duration,
+) -> Result<(), StartError> {
     let members: Vec<&str> = subjects
         .iter()
         .map(|subject| subject.suite.as_str())
         .collect();
-    let deadline = Instant::now() + limit;
     if let Err(failure) = stack.up(model, &members, options, limit).await {
         // An error with advice has a cause outside of the services.
         if !failure.error.hints.is_empty() {
@@ -151,7 +163,7 @@ pub async fn start_built(
             .await
             .unwrap_or(failure));
     }
-    settle(stack.engine, subjects, deadline).await
+    Ok(())
 }
 
 /// Replaces the running containers that are still in the network stack of the old container of `owner`.

@@ -53,6 +53,9 @@ impl Subject {
             .as_ref()
             .and_then(|it| it.restart_policy.as_ref()?.name);
         let has_ended = container::has_ended(&found);
+        // The engine calls a container unhealthy between two starts. Their number then decides.
+        let is_restarting = found.state.as_ref().and_then(|state| state.restarting) == Some(true);
+        let may_return = is_restarting && self.max_restarts.is_some();
         Ok(Finding {
             health: if let Some(how) = self.describe_crash_loop(&found) {
                 Health::Exited(how)
@@ -61,7 +64,9 @@ impl Subject {
             } else {
                 self.health_before_exit(&found)
             },
-            is_unhealthy: !has_ended && check_status(&found) == Some(HealthStatusEnum::UNHEALTHY),
+            is_unhealthy: !has_ended
+                && !may_return
+                && check_status(&found) == Some(HealthStatusEnum::UNHEALTHY),
             has_restart_policy: policy.is_some_and(|it| {
                 ![RestartPolicyNameEnum::NO, RestartPolicyNameEnum::EMPTY].contains(&it)
             }),

@@ -37,11 +37,6 @@ pub(in crate::explore) enum Step {
         to: String,
         by: Duration,
     },
-    /// All that these members send.
-    DelayAll {
-        members: String,
-        by: Duration,
-    },
     Heal,
     Upgrade(Move),
     Sleep(Duration),
@@ -145,9 +140,6 @@ impl Step {
             Self::Cut(first, second) => json!(format!("partition {first} | {second}")),
             Self::Delay { from, to, by } => {
                 json!({"step": format!("delay {from} > {to}"), "by": seconds(*by)})
-            }
-            Self::DelayAll { members, by } => {
-                json!({"step": format!("delay {members}"), "by": seconds(*by)})
             }
             Self::Heal => json!("heal"),
             Self::Upgrade(keys) => keys.to_value(),

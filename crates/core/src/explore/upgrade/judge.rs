@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::wording::time;
 
-use super::stage::{Author, OWN_ROUND, Stage};
+use super::stage::{Author, OWN_ROUND, Stage, Traffic};
 use crate::explore::experiments::script::Phase;
 use crate::explore::findings::describe::name_reproducer;
 use crate::explore::lab::copy::Observation;
@@ -12,6 +12,7 @@ use crate::explore::lab::output::Shapes;
 use crate::explore::lab::trace::{Trace, last_error};
 use crate::explore::results::{Evidence, Finding, Severity, Trial};
 use crate::explore::rules::list_crashed;
+use crate::explore::stack::Stack;
 use crate::timeline::{Observed, count_messages};
 
 /// The changes of each suite that has any. `None` if the upgrade did not get so far.
@@ -82,7 +83,9 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let doubt = find_doubt(trace);
     let has_passed = trace.failure().is_none();
-    let during = trace.repetitions(Phase::Fault);
+    let during = trace
+        .repetitions(Phase::Fault)
+        .filter(|_| stage.traffic != Traffic::Absent);
     let after = trace.repetitions(Phase::Recovery).filter(|_| has_passed);
     let first_failure = during
         .iter()
@@ -134,9 +137,10 @@ pub(super) fn describe(
         .repetitions(trace.last_phase())
         .filter(|runs| !runs.passed);
     let event = &stage.event;
+    // The rest of such a message quotes the member.
     let reason = trace
         .failure()
-        .and_then(|failure| failure.message.lines().next());
+        .and_then(|failure| failure.message.split(['\n', ';']).next());
     let reason = reason.unwrap_or_default().trim_end_matches(['.', ':']);
     let window = time(author.window);
     let message = match (trace.last_phase(), failed) {
@@ -160,12 +164,7 @@ pub(super) fn describe(
         .quote_for_finding(&members);
     let rule = stage.promise.word;
     let fault = stage.fault;
-    let member = stage
-        .members
-        .last()
-        .or(members.first())
-        .cloned()
-        .unwrap_or_default();
+    let member = name_in_accept(author.writer.stack, &members, &new_lines);
     Finding {
         rule: rule.into(),
         severity: Some(Severity::Damage),
@@ -183,4 +182,13 @@ pub(super) fn describe(
         evidence: Evidence::default(),
         members,
     }
+}
+
+/// The service of the first of `members` that `lines` quote.
+fn name_in_accept<'a>(stack: &'a Stack, members: &'a [String], lines: &[String]) -> &'a str {
+    let mut quoted = lines.iter().filter_map(|line| line.split(' ').next());
+    let member = quoted.find_map(|suite| members.iter().find(|member| *member == suite));
+    let member = member.or(members.first()).map_or("", String::as_str);
+    let service = stack.outline.service_of(member);
+    service.map_or(member, |service| &service.name)
 }

@@ -17,9 +17,8 @@ const BACKLOG_TIME: Duration = Duration::from_secs(2);
 const SETTLING_TIME: Duration = Duration::from_secs(2);
 const THOROUGH_SETTLING_TIME: Duration = Duration::from_secs(15);
 const JOB_DELAY: Duration = Duration::from_secs(20);
-/// Each answer to a job takes longer than the time between two kills, so one kill falls into each wait.
-const ANSWER_DELAY: Duration = Duration::from_millis(150);
-const KILL_STEP: Duration = Duration::from_millis(120);
+/// Each kill of a job comes so much later than the one before.
+const KILL_STEP: Duration = Duration::from_millis(25);
 
 #[derive(Clone, Debug)]
 pub(super) struct Series {
@@ -377,7 +376,7 @@ impl<'a> Planner<'a> {
         let mut stage = self.disturbed(
             promises::SLOW_MIGRATION,
             &jobs,
-            "with a slow",
+            "with a slow run of",
             vec![Step::Upgrade(delayed)],
         );
         stage.members.splice(..0, list_members(early));
@@ -392,47 +391,11 @@ impl<'a> Planner<'a> {
         if jobs.is_empty() {
             return None;
         }
-        let is_needed = |member: &String| jobs.iter().any(|job| job.needs.contains(member));
-        let running = || {
-            self.map
-                .services
-                .iter()
-                .flat_map(|service| &service.members)
-        };
-        let mut servers: Vec<String> = running()
-            .filter(|member| is_needed(member))
-            .cloned()
-            .collect();
-        if servers.is_empty() {
-            let backends = self
-                .map
-                .services
-                .iter()
-                .filter(|service| self.map.servers_of(&service.name).next().is_none());
-            servers.extend(backends.flat_map(|service| service.members.clone()));
-        }
-        let mut moves = Vec::new();
-        if !servers.is_empty() {
-            let members = servers.join(" ");
-            // A new container would lose the delay.
-            if servers
-                .iter()
-                .any(|server| self.upgrade.changes.contains_key(server))
-            {
-                moves.push(Step::Upgrade(self.move_of(&members)));
-            }
-            moves.push(Step::DelayAll {
-                members,
-                by: ANSWER_DELAY,
-            });
-        }
         let interrupted = Move {
             interruption: Some(KILL_STEP),
             ..self.move_of(&list_members(jobs.iter().copied()).join(" "))
         };
-        moves.push(Step::Upgrade(interrupted));
-        moves.extend((!servers.is_empty()).then_some(Step::Heal));
-        moves.push(Step::Upgrade(self.move_of(ALL)));
+        let moves = [interrupted, self.move_of(ALL)].map(Step::Upgrade).into();
         Some(self.disturbed(
             promises::INTERRUPTED_MIGRATION,
             &jobs,

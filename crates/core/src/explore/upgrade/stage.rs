@@ -110,7 +110,7 @@ impl<'a> Author<'a> {
         let mut lines = Vec::new();
         for step in earlier {
             let mut own = self.write_moves(step, Traffic::Absent);
-            own.extend(self.write_recovery(step, self.count_runs(3), None));
+            own.push(self.write_recovery(step, self.count_runs(3), None));
             lines.extend(own.into_iter().map(|line| Line {
                 round: EARLIER_ROUND,
                 ..line
@@ -127,13 +127,16 @@ impl<'a> Author<'a> {
         }
         own.extend(self.write_moves(stage, stage.traffic));
         if stage.is_mixed {
-            own.extend(self.write_recovery(stage, self.count_runs(2), None));
+            own.push(self.write_recovery(stage, self.count_runs(2), None));
             own.push(self.write_coexistence(stage, factor));
         } else {
-            own.extend(self.write_recovery(
-                stage,
-                factor * self.count_runs(5),
-                Some(factor * STEADY),
+            let count = factor * self.count_runs(5);
+            own.push(self.write_recovery(stage, count, Some(factor * STEADY)));
+            let wait = Step::WaitUntilReady(self.window);
+            own.push(Line::new(
+                Phase::Return,
+                "No member crashes in a loop.",
+                wait,
             ));
         }
         lines.extend(own.into_iter().map(|line| Line {
@@ -183,12 +186,9 @@ impl<'a> Author<'a> {
         lines
     }
 
-    fn write_recovery(&self, stage: &Stage, count: u32, length: Option<Duration>) -> Vec<Line> {
+    fn write_recovery(&self, stage: &Stage, count: u32, length: Option<Duration>) -> Line {
         if self.writer.check.is_none() {
-            let steps = [Step::Sleep(STEADY), Step::WaitUntilReady(self.window)];
-            return steps
-                .map(|step| Line::new(Phase::Recovery, "", step))
-                .into();
+            return Line::new(Phase::Recovery, "", Step::Sleep(STEADY));
         }
         let [_, side] = stage.checks;
         let probe = Probe {
@@ -202,7 +202,7 @@ impl<'a> Author<'a> {
             stage.promise.word,
             time(self.window)
         );
-        vec![Line::new(Phase::Recovery, comment, Step::Probe(probe))]
+        Line::new(Phase::Recovery, comment, Step::Probe(probe))
     }
 
     /// A retry would hide a request or a job that one of the two releases has lost.

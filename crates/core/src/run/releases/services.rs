@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use banquet_sdk::releases::{DeployOptions, Layout, Participant, Release, Releases};
-use banquet_sdk::{ErrorKind, Power, State};
+use banquet_sdk::{Context, ErrorKind, Power, State};
 
 use super::members::store_release;
 use super::updates::find_driver;
@@ -17,6 +17,7 @@ use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
+use crate::run::events::sink::Printed;
 use crate::run::fault::{lost, powered, rejoin_after_upgrade, relink_all, restarts};
 use crate::run::members::member::Member;
 use crate::run::members::service;
@@ -56,7 +57,7 @@ impl<'a> ServiceMove<'a> {
         let Some((anchor, driver)) = found else {
             return first.must_live("upgrade").map(|()| None);
         };
-        let (_, cx) = driver_context(job, anchor, scope).await?;
+        let (_, cx) = shared_context(job, anchor, scope).await?;
         let layout = driver.read_layout(&cx, release).await?;
         mask_variables(job, &layout.variables);
         let mut removed = named.to_vec();
@@ -118,7 +119,7 @@ impl<'a> ServiceMove<'a> {
         &self,
         members: Vec<&'a Member>,
     ) -> Result<Vec<(&'a Member, Vec<String>)>, Failure> {
-        let (state, cx) = driver_context(self.job, self.anchor, self.scope).await?;
+        let (state, cx) = shared_context(self.job, self.anchor, self.scope).await?;
         let suites = list_suites(members.iter().copied());
         let comparing = self.driver.compare(&cx, &state, &self.release, &suites);
         let mut changes: BTreeMap<String, Vec<String>> = comparing
@@ -160,7 +161,7 @@ impl<'a> ServiceMove<'a> {
         if suites.is_empty() {
             return Ok(());
         }
-        let (mut state, cx) = driver_context(self.job, self.anchor, self.scope).await?;
+        let (mut state, cx) = shared_context(self.job, self.anchor, self.scope).await?;
         self.driver
             .stage(&cx, &mut state, &self.release, &suites)
             .await?;
@@ -216,7 +217,7 @@ impl<'a> ServiceMove<'a> {
         for (member, changes) in &self.wanted {
             let suite = &member.instance.suite;
             let is_changed = !changes.is_empty();
-            let (state, cx) = driver_context(job, member, scope).await?;
+            let (state, cx) = shared_context(job, member, scope).await?;
             excuses.push(table.excuse(suite));
             job.recorder
                 .undo_began(&job.ledger.silences(&member.instance.name));
@@ -299,6 +300,21 @@ impl<'a> ServiceMove<'a> {
         checkpoints::started_without_waiting(job, member);
         restarts::track_new_service(job, member, scope).await
     }
+}
+
+/// The state of `member`, and the context for a call whose output concerns the whole cluster.
+async fn shared_context(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(State, Context), Failure> {
+    let (state, mut cx) = driver_context(job, member, scope).await?;
+    cx.output = Arc::new(Printed::new(
+        &job.run.sink,
+        job.place_of_subject(scope),
+        scope,
+    ));
+    Ok((state, cx))
 }
 
 fn list_suites<'a>(members: impl IntoIterator<Item = &'a Member>) -> Vec<String> {

@@ -6,9 +6,10 @@ use banquet_sdk::releases::{DeployOptions, Participant, RELEASE_KEY, Release};
 use banquet_sdk::{Health, Result};
 use banquet_sdk_tools::compose::Lifetime;
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
 use super::{jobs, list_needed_members};
-use crate::compose::health::Subject;
+use crate::compose::health::{Subject, settle};
 use crate::compose::resolved::Resolved;
 use crate::compose::services::ComposeServices;
 use crate::compose::settings::{Settings, no_service};
@@ -18,6 +19,9 @@ use crate::compose::stored_file::require_file;
 use crate::compose::{creation, member, replacement};
 use crate::containers::{container, find};
 use crate::engine::client::Engine;
+
+/// The engine's pauses between so many restarts add up to 25 seconds.
+const MAX_RESTARTS: u32 = 8;
 
 /// Tells one run of a container from the next: its id, its start, and whether it has ended.
 type Launch = Option<(Option<String>, Option<String>, bool)>;
@@ -201,23 +205,26 @@ impl Deployment<'_> {
         if subjects.is_empty() {
             return Ok(());
         }
-        if waits {
-            return Ok(creation::start_built(
-                &self.stack,
-                &self.model,
-                subjects,
-                options,
-                self.limit,
-            )
-            .await?);
+        let engine = self.stack.engine;
+        let deadline = Instant::now() + self.limit;
+        creation::launch(&self.stack, &self.model, subjects, options, self.limit).await?;
+        if !waits {
+            return Ok(());
         }
-        let members: Vec<&str> = subjects
+        let (jobs, mut others): (Vec<Subject>, Vec<Subject>) = subjects
             .iter()
-            .map(|subject| subject.suite.as_str())
-            .collect();
-        Ok(self
-            .stack
-            .up(&self.model, &members, options, self.limit)
-            .await?)
+            .cloned()
+            .partition(|subject| subject.lifetime == Lifetime::OneShot);
+        settle(engine, &jobs, deadline).await?;
+        // A restart policy can be a service's way to wait for a job or a server.
+        for subject in others
+            .iter_mut()
+            .filter(|subject| subject.max_restarts.is_none())
+        {
+            let found = find::inspect(engine, &subject.container).await?;
+            let count = found.and_then(|found| u32::try_from(found.restart_count?).ok());
+            subject.max_restarts = Some(MAX_RESTARTS.max(count.unwrap_or_default() + 1));
+        }
+        Ok(settle(engine, &others, deadline).await?)
     }
 }

@@ -20,6 +20,8 @@ use crate::containers::find;
 use crate::engine::client::Engine;
 
 const LABEL: &str = "org.banquet.fingerprint";
+/// Begins the part of a named volume.
+const VOLUME: &str = "the volume ";
 /// These keys do not change the container. The image is compared by its content.
 const IGNORED_KEYS: [&str; 7] = [
     "build",
@@ -70,12 +72,14 @@ pub async fn list_changes(
     };
     let new = take(stack, resolved, member).await?;
     let parts: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
-    changes.extend(
-        parts
-            .into_iter()
-            .filter(|part| old.get(*part) != new.get(*part))
-            .cloned(),
-    );
+    for part in parts {
+        match (old.get(part), new.get(part)) {
+            (old, new) if old == new => {}
+            (None, _) if part.starts_with(VOLUME) => changes.push(format!("gains {part}")),
+            (_, None) if part.starts_with(VOLUME) => changes.push(format!("loses {part}")),
+            _ => changes.push(part.clone()),
+        }
+    }
     Ok(changes)
 }
 
@@ -110,11 +114,19 @@ async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fi
         deploy.retain(|_, value| *value != json!({}));
     }
     describe_files(&mut definition, &resolved.model, &mapping);
+    let mut volumes = Vec::new();
+    if let Some(mounts) = definition.get_mut("volumes").and_then(Value::as_array_mut) {
+        volumes.extend(mounts.extract_if(.., |mount| {
+            mount["type"] == "volume" && mount["source"].is_string()
+        }));
+    }
     // `${PWD}` can be in any text.
     let [own, current] =
         [&mapping.release_top, &mapping.working_top].map(|top| top.to_string_lossy());
     let mut fingerprint: Fingerprint = entries(&definition)
-        .filter(|(key, value)| !IGNORED_KEYS.contains(&key.as_str()) && **value != json!({}))
+        .filter(|(key, value)| {
+            !IGNORED_KEYS.contains(&key.as_str()) && **value != json!({}) && **value != json!([])
+        })
         .map(|(key, value)| {
             (
                 key.clone(),
@@ -122,6 +134,17 @@ async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fi
             )
         })
         .collect();
+    for mount in volumes {
+        let key = mount["source"].as_str().unwrap_or_default();
+        let name = resolved.model["volumes"][key]["name"]
+            .as_str()
+            .unwrap_or(key);
+        let target = mount["target"].as_str().unwrap_or_default();
+        fingerprint.insert(
+            format!("{VOLUME}{name} at {target}"),
+            hash(&mount.to_string()),
+        );
+    }
     let policy = cx.config::<Settings>()?.policy(cx)?;
     for mount in items(&definition["volumes"]).filter(|mount| mount["type"] == "bind") {
         let [source, target] =
