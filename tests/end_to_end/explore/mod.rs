@@ -1,6 +1,8 @@
 //! `kitchen explore` on sandboxes. `compose::explore` has the tests with Compose.
 #![cfg(target_os = "linux")]
 
+mod upgrade;
+
 use banquet_test_kit::chromium::Chromium;
 use serde_json::{Value, json};
 

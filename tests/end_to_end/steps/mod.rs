@@ -11,4 +11,5 @@ pub(crate) mod ports;
 pub(crate) mod reboot;
 pub(crate) mod rfc;
 pub(crate) mod several_members;
+pub(crate) mod upgrade;
 pub(crate) mod window;

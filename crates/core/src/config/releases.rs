@@ -181,6 +181,8 @@ pub(super) fn locate_files(current: &Config, release: &Release) -> LoadOptions {
 pub(super) fn keep_only_suites(tree: &mut Map, platform: &str) {
     let ignored = [COMPOSE, based_on::KEY, "explore"];
     tree.retain(|key, _| !ignored.contains(&key.as_str()) && !MULTISUITES.contains(&key.as_str()));
+    // The suites are members of a cluster, and the key changes their meaning, as that of `count`.
+    insert(tree, MULTISUITES[0], &Json::Null, Span::default());
     for level in maps_in(tree, "platforms") {
         level.shift_remove(COMPOSE);
     }

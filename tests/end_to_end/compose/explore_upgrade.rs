@@ -1,0 +1,175 @@
+//! `kitchen explore --upgrade-from` beside a Compose file.
+
+use serde_json::{Value, json};
+
+use super::{ANCHORS, assert_nothing_is_left, free_port};
+use crate::support::{Project, require};
+
+/// `web` asks one of two apps by chance, and the other one if that is off.
+const PROXY: &str = r#"#!/bin/sh
+first=$((RANDOM % 2 + 1))
+printf '\r\n'
+timeout 1 wget -qO- app$first/cgi-bin/page || wget -qO- app$((3 - first))/cgi-bin/page
+"#;
+const START: &str =
+    "trap exit TERM\ncp /data/schema /schema-at-start\nhttpd -h /app\nsleep 999 & wait\n";
+const WAITS: &str = "depends_on: {migrate: {condition: service_completed_successfully}}";
+
+fn page(test: &str) -> String {
+    format!("#!/bin/sh\nprintf '\\r\\n'\nif {test}; then echo works; else echo broken; fi\n")
+}
+
+/// The new release adds the column `b`, and needs it.
+fn project() -> Project {
+    require("compose");
+    require("curl");
+    let port = free_port();
+    let services = format!(
+        "{ANCHORS}x-app: &app {{<<: *base, command: sh /app/start, volumes: ['./app:/app:ro', 'data:/data'],
+  healthcheck: {{test: pidof httpd, interval: 300ms}}, {WAITS}}}
+services:
+  web: {{<<: *base, init: true, command: httpd -f -h /www, ports: ['127.0.0.1:{port}:80'], volumes: ['./www:/www:ro']}}
+  app1: *app
+  app2: *app
+  migrate: {{<<: *base, restart: 'no', command: sh /app/migrate, volumes: ['./app:/app:ro', 'data:/data']}}
+volumes: {{data: }}"
+    );
+    let settings = "explore: {upgrade_from: old, check: ./smoke, rules: {recovers: 5s}, replicas: {app: [app1, app2]}}";
+    let mut project = Project::new().file("kitchen.yml", settings);
+    for (directory, columns, needed) in [("old/", "a", "a"), ("", "a b", "b")] {
+        let smoke = format!(
+            "#!/bin/sh\ncurl -fsS --noproxy '*' localhost:{port}/cgi-bin/page | grep works\n"
+        );
+        project = project
+            .file(&format!("{directory}compose.yaml"), &services)
+            .file(&format!("{directory}app/start"), START)
+            .file(
+                &format!("{directory}app/migrate"),
+                &format!("echo {columns} >> /data/schema"),
+            )
+            .script(
+                &format!("{directory}app/cgi-bin/page"),
+                &page(&format!("grep -q {needed} /data/schema")),
+            )
+            .script(&format!("{directory}www/cgi-bin/page"), PROXY)
+            .script(&format!("{directory}smoke"), &smoke);
+    }
+    project
+}
+
+fn explore(project: &Project, options: &str, code: i32) -> Value {
+    let ran = project
+        .kitchen(&format!("explore --format json {options}"))
+        .exits(code);
+    assert_nothing_is_left(project);
+    serde_json::from_str(&ran.out).unwrap()
+}
+
+/// Returns the path of the reproducer.
+fn assert_finding(project: &Project, rule: &str, fault: &str) -> String {
+    let finding = &explore(project, "--fail-fast", 10)["findings"][0];
+    assert_eq!(
+        json!([finding["rule"], finding["fault"]]),
+        json!([rule, fault]),
+        "{finding}"
+    );
+    finding["reproducer"].as_str().unwrap().into()
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn sound_release_has_a_safe_order_and_a_way_back() {
+    let results = explore(&project(), "--gate", 0);
+    let upgrade = &results["upgrade"];
+    let changed: Vec<&String> = upgrade["changes"].as_object().unwrap().keys().collect();
+    assert_eq!(changed, ["app1", "app2", "migrate"]);
+    assert_eq!(upgrade["orders"][0]["services"], json!(["migrate", "app"]));
+    assert_eq!(
+        json!([upgrade["orders"][0]["is_safe"], upgrade["has_way_back"]]),
+        json!([true, true])
+    );
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn migration_that_breaks_the_old_app_is_a_finding_only_with_replicas() {
+    // The way back adds the old column again.
+    let project = project().file("app/migrate", "echo b > /data/schema");
+    assert_finding(&project, "coexists", "mixed");
+    project.write(
+        "kitchen.local.yml",
+        "explore: {rules: {coexists: false, drains: false}}",
+    );
+    assert_eq!(
+        explore(&project, "", 0)["upgrade"]["orders"][0]["is_safe"],
+        false
+    );
+    project.write("kitchen.local.yml", "");
+    project.write(
+        "kitchen.yml",
+        "explore: {upgrade_from: old, check: ./smoke, rules: {recovers: 5s}, replicas: {}}",
+    );
+    assert_eq!(
+        explore(&project, "", 0)["upgrade"]["orders"][0]["is_safe"],
+        false
+    );
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn replica_that_fails_requests_while_it_stops_is_found() {
+    let start = START.replace("trap exit", "trap 'touch /closed; sleep 0.9; exit'");
+    let project = project()
+        .file("app/start", &start)
+        .script("app/cgi-bin/page", &page("test ! -e /closed"));
+    assert_finding(&project, "drains", "redeploy");
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn service_that_overtakes_a_slow_migration_is_found_and_depends_on_mends_it() {
+    let project = project().script("app/cgi-bin/page", &page("grep -q b /schema-at-start"));
+    let sound = project.read("compose.yaml");
+    project.write(
+        "compose.yaml",
+        &sound.replace(WAITS, "depends_on: [migrate]"),
+    );
+    // Like many frameworks, it waits until there is a schema, but not for the right one.
+    project.write(
+        "app/start",
+        &format!("until [ -s /data/schema ]; do sleep 0.1; done\n{START}"),
+    );
+    let reproducer = assert_finding(&project, "upgrades", "slow-migration");
+    let project = project.env("KITCHEN_YAML", &reproducer);
+    project.kitchen("test --destroy=always").exits(10);
+    project.write("compose.yaml", &sound);
+    project.kitchen("test").succeeds();
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn migration_that_leaves_its_lock_is_found() {
+    let job = "mkdir /data/lock || exit 9; sleep 1; echo a b >> /data/schema; rmdir /data/lock";
+    assert_finding(
+        &project().file("app/migrate", job),
+        "upgrades",
+        "interrupted-migration",
+    );
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn old_release_without_the_check_gets_the_new_one_and_idle_variables_are_refused() {
+    let project = project();
+    std::fs::remove_file(project.path().join("old/smoke")).unwrap();
+    project
+        .kitchen("explore --budget 1s")
+        .succeeds()
+        .prints("the release `old` has no ./smoke")
+        .prints("Weak pass");
+    project
+        .kitchen("explore --upgrade-from TAG=1")
+        .exits(3)
+        .complains("its variables change no member");
+    assert_nothing_is_left(&project);
+}
