@@ -103,6 +103,8 @@ explore:
   start_timeout: 5m
   damage_after: 2m
   # only: [db]
+  # upgrade_from: v1.4.0    # tests the upgrade from this release: docs/releases.md
+  # upgrade_command: ./deploy
   # entrance: [lb]          # these two are measured by default
   # replicas: {web: [blue, green]}
   rules: {recovers: 30s, returns: 60s, answers: 15s, fails_over: 10s, stops: true}
