@@ -9,6 +9,7 @@ use banquet_core::plan::Command;
 use banquet_core::state::{Found, Lock, Maker, Project};
 
 use super::args::{Act, Common};
+use super::checkouts;
 use super::error::CliError;
 use super::exit::Exit;
 use super::loaded::{self, Loaded};
@@ -23,6 +24,7 @@ pub struct Exploration {
     pub is_running: bool,
     /// Whether the project has instances of its own, or a file with errors that the command must report.
     pub has_own_file: bool,
+    project: Project,
 }
 
 impl Exploration {
@@ -51,6 +53,7 @@ impl Exploration {
             is_unfinished,
             is_running,
             has_own_file,
+            project,
         }))
     }
 
@@ -71,7 +74,9 @@ impl Exploration {
             common: self.common.clone(),
             ..act.clone()
         };
-        run::perform(Command::Destroy, &act)
+        let exit = run::perform(Command::Destroy, &act)?;
+        checkouts::remove_unused(&self.project);
+        Ok(exit)
     }
 }
 

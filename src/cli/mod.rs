@@ -3,6 +3,7 @@
 
 mod approval;
 mod args;
+mod checkouts;
 mod choice;
 mod command;
 mod commands;

@@ -18,6 +18,9 @@ pub const TARGET_VARIABLE: &str = "KITCHEN_UPGRADE_TARGET";
 /// The word for the working tree.
 pub const WORKING_TREE: &str = ".";
 
+/// Begins the change of a service whose mount has other files. The target of the mount follows.
+pub const MOUNTED_CODE: &str = "code in ";
+
 /// The files and variables of one version of the project.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {

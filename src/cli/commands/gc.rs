@@ -10,6 +10,7 @@ use banquet_sdk::Error;
 use clap::Args;
 
 use crate::cli::args::{Common, duration};
+use crate::cli::checkouts;
 use crate::cli::error::{CliError, plugin};
 use crate::cli::exit::Exit;
 use crate::cli::exploration::Exploration;
@@ -82,6 +83,14 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
             }
         }
         out.flush()?;
+    }
+    // A checkout is as young as its last use, which this command may have been.
+    if gc.older_than.is_none() {
+        if gc.yes {
+            checkouts::remove_unused(session.project());
+        } else {
+            checkouts::name_unused(session.project());
+        }
     }
     let mut exit = Exit::Success;
     for silent in &garbage.silent {

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use banquet_core::explore::{Exploration, Order, Trial, Upgrade};
+use banquet_sdk::releases::MOUNTED_CODE;
 
 use super::table::{list, shown_by};
 
 pub const TITLES: [&str; 3] = ["question", "answer", "details"];
-pub const LEGEND: &str = "An answer in capitals is a finding. The outage is the time in which the check failed.\nLong locks on large tables show only if `--prepare` stores that much data.";
+pub const LEGEND: &str = "An answer in capitals is a finding. The outage is the time in which the check failed or hung.\nLong locks on large tables show only if `--prepare` stores that much data.";
 
 /// The faults of the rows after the orders, each with its question.
 const QUESTIONS: [(&str, &str); 6] = [
@@ -64,6 +65,23 @@ pub fn describe_changes(upgrade: &Upgrade) -> Vec<String> {
     groups.into_iter().map(describe).collect()
 }
 
+/// The kitchen restarts more services than Compose does, and its answers rest on that.
+pub fn demand_restarts(upgrade: &Upgrade) -> Option<String> {
+    let is_mounted = |change: &String| change.starts_with(MOUNTED_CODE);
+    let members: Vec<String> = upgrade
+        .changes
+        .iter()
+        .filter(|(_, changes)| changes.iter().all(is_mounted))
+        .map(|(member, _)| member.clone())
+        .collect();
+    (!members.is_empty()).then(|| {
+        format!(
+            "Only mounted files change for {}. `docker compose up -d` restarts no running service for that, so your deployment must.",
+            list(&members)
+        )
+    })
+}
+
 pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>> {
     let list_trials = |fault: &'static str| {
         results
@@ -110,7 +128,7 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
 /// Why an experiment that was planned has not run.
 fn explain_gap(results: &Exploration) -> &'static str {
     if results.not_covered.not_run.is_empty() && results.not_covered.unsupported.is_empty() {
-        "it needs a step that has failed"
+        "an experiment before it has failed"
     } else {
         "see what was not covered"
     }

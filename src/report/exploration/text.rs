@@ -45,7 +45,8 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         blocks.push(block(HEADING, "Results", lines));
     }
     if let Some(upgrade) = &results.upgrade {
-        let changes = deployment::describe_changes(upgrade);
+        let mut changes = deployment::describe_changes(upgrade);
+        changes.extend(deployment::demand_restarts(upgrade));
         if !changes.is_empty() {
             blocks.push(block(HEADING, "What changes", changes));
         }

@@ -155,6 +155,7 @@ impl Page<'_> {
         html! {
             p { "What changes since " code { (Text(&upgrade.from)) } ":" }
             (bullets(deployment::describe_changes(upgrade)))
+            @if let Some(demand) = deployment::demand_restarts(upgrade) { p { (Text(&demand)) } }
             div.wide.faults.deployment {
                 table {
                     thead { tr { @for title in deployment::TITLES { th scope="col" { (title) } } } }

@@ -79,11 +79,41 @@ fn assert_finding(project: &Project, rule: &str, fault: &str) -> String {
 #[test]
 #[ignore = "needs compose, curl"]
 fn sound_release_has_a_safe_order_and_a_way_back() {
-    let results = explore(&project(), "--gate", 0);
+    // The worker has no link, as if its queue were in a volume.
+    let worker = "services:\n  worker: {<<: *idle, volumes: ['./app:/app:ro']}\n";
+    let project = project();
+    for path in ["old/compose.yaml", "compose.yaml"] {
+        project.write(path, &project.read(path).replace("services:\n", worker));
+    }
+    let results = explore(&project, "--gate --html page.html", 0);
+    let experiments = results["experiments"].as_array().unwrap();
+    assert!(
+        experiments
+            .iter()
+            .any(|trial| trial["name"] == "waiting-jobs worker"),
+        "{results}"
+    );
+    assert!(
+        project
+            .read("page.html")
+            .contains("Only mounted files change for")
+    );
     let upgrade = &results["upgrade"];
     let changed: Vec<&String> = upgrade["changes"].as_object().unwrap().keys().collect();
-    assert_eq!(changed, ["app1", "app2", "migrate"]);
-    assert_eq!(upgrade["orders"][0]["services"], json!(["migrate", "app"]));
+    assert_eq!(changed, ["app1", "app2", "migrate", "worker"]);
+    let orders = upgrade["orders"].as_array().unwrap();
+    let mut orders: Vec<String> = orders
+        .iter()
+        .map(|order| order["services"].to_string())
+        .collect();
+    orders.sort();
+    assert_eq!(
+        orders,
+        [
+            r#"["migrate","app","worker"]"#,
+            r#"["migrate","worker","app"]"#
+        ]
+    );
     assert_eq!(
         json!([upgrade["orders"][0]["is_safe"], upgrade["has_way_back"]]),
         json!([true, true])

@@ -122,6 +122,15 @@ fn wrong_release_or_an_interruption_leaves_nothing() {
     assert_eq!(processes(&project), 0);
     assert!(!project.has(".kitchen/releases"));
     assert_eq!(git(&project, "status --short"), "?? notes\n");
+
+    for removal in ["destroy", "gc --yes"] {
+        let running = project.start("explore --upgrade-from first");
+        running.until("Experiments").signal("KILL").wait();
+        assert!(project.has(".kitchen/releases"));
+        project.kitchen(removal).succeeds();
+        assert_eq!(processes(&project), 0, "{removal}");
+        assert!(!project.has(".kitchen/releases"), "{removal}");
+    }
 }
 
 #[test]

@@ -159,7 +159,7 @@ pub struct Upgrade {
     pub from: String,
     /// By suite. It lacks the members that stay as they are.
     pub changes: BTreeMap<String, Vec<String>>,
-    /// How long the check failed when all members moved at once.
+    /// How long the check failed or hung when all members moved at once.
     pub outage: Option<f64>,
     pub orders: Vec<Order>,
     pub has_way_back: Option<bool>,

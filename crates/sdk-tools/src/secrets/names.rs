@@ -225,6 +225,8 @@ pub(super) fn says(name: &str) -> Says {
         ([_, ..], "pat" | "pw") => Says::UnlessPath,
         ([.., kind], "key") if KEYS.contains(kind) => Says::Secret,
         ([.., kind], "key") if OPEN_KEYS.contains(kind) => Says::Nothing,
+        // The `KeyError` of Python and Ruby names an entry that is missing.
+        (["key"], "error") => Says::Nothing,
         _ if words.contains(&"key") => Says::UnlessPlace,
         _ => Says::Nothing,
     }

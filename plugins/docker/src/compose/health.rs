@@ -142,7 +142,8 @@ impl Subject {
             Health::Exited(how) if how.starts_with(CRASH_LOOP) => Some(self.start_error(how, None)),
             Health::Exited(how) => {
                 let hint = "If it may exit, give its suite `driver: {allow_exit: true}`.";
-                Some(self.start_error(how, Some(hint)))
+                let is_job = self.lifetime == Lifetime::OneShot;
+                Some(self.start_error(how, (!is_job).then_some(hint)))
             }
             Health::NotReady(how) if finding.is_unhealthy => Some(self.start_error(how, None)),
             _ => None,

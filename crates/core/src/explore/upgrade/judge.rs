@@ -15,6 +15,10 @@ use crate::explore::rules::list_crashed;
 use crate::explore::stack::Stack;
 use crate::timeline::{Observed, count_messages};
 
+/// Starting members can make the check so many times as slow.
+const LOAD_FACTOR: u64 = 4;
+const LEAST_HANG_MICROS: u64 = 1_000_000;
+
 /// The changes of each suite that has any. `None` if the upgrade did not get so far.
 pub(super) fn read_changes(trace: &Trace) -> Option<BTreeMap<String, Vec<String>>> {
     let mut all: Option<BTreeMap<String, Vec<String>>> = None;
@@ -79,6 +83,16 @@ fn find_gap(stage: &Stage, trace: &Trace) -> Option<String> {
     unfinished.or_else(unmet)
 }
 
+/// The time by which the slowest run of a move has exceeded a `usual` one, unless load can explain it.
+/// A request can wait for a lock or for a new container, and then pass.
+fn measure_hang(slowest: u64, usual: u64) -> u64 {
+    if slowest > usual * LOAD_FACTOR + LEAST_HANG_MICROS {
+        slowest - usual
+    } else {
+        0
+    }
+}
+
 pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let doubt = find_doubt(trace);
@@ -96,7 +110,10 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
             Some(_) => after.recovered_at,
             None => during.recovered_at,
         };
-        first_failure.map_or(0, |first| end.unwrap_or(after.began).saturating_sub(first))
+        let failed = first_failure.map(|first| end.unwrap_or(after.began).saturating_sub(first));
+        failed
+            .unwrap_or(0)
+            .max(measure_hang(during.slowest, after.slowest))
     });
     let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
     let is_broken = !has_passed && doubt.is_none();

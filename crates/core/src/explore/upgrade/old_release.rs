@@ -36,7 +36,14 @@ impl OldRelease {
                 "the release `{}` has the same files as the working tree",
                 words.join(" ")
             );
-            return Err(Problem::error(message).help(EQUAL_HELP));
+            let mut help = EQUAL_HELP.to_owned();
+            if root
+                .ancestors()
+                .any(|above| above.join(".gitmodules").exists())
+            {
+                help += "\nA submodule counts only if it is checked out: `git submodule update --init`.";
+            }
+            return Err(Problem::error(message).help(help));
         }
         Ok(old)
     }

@@ -85,7 +85,10 @@ pub(in crate::explore) async fn explore<'a>(
     };
     let working = copies.run_workers(labs, &runner.changed, |lab| runner.work(lab));
     let result = working.await;
-    shared.results.borrow_mut().not_covered.not_run = runner.list_open();
+    let is_refused = matches!(&result, Err(failure) if failure.cause == Cause::Config);
+    if !is_refused {
+        shared.results.borrow_mut().not_covered.not_run = runner.list_open();
+    }
     result
 }
 

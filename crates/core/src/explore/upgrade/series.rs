@@ -126,13 +126,13 @@ impl<'a> Planner<'a> {
             promises::REDEPLOY if self.stack.settings.promises.get(DRAINS.word) == Some(&false) => {
                 "its rule is off"
             }
-            promises::REDEPLOY => "no replica changes that others could stand in for",
+            promises::REDEPLOY => "no member that changes has a standby",
             _ if self.stack.settings.upgrade_command.is_some() => {
                 "the project's own command moves all members"
             }
             promises::MIXED => "only one member changes",
-            promises::WAITING_JOBS => "no service changes that only takes jobs from a queue",
-            _ if self.list_jobs().next().is_none() => "no job changes",
+            promises::WAITING_JOBS => "requests reach all services that change",
+            _ if self.list_jobs().next().is_none() => "no one-shot service changes",
             promises::SLOW_MIGRATION => "all services that change wait for it",
             _ => "`only` leaves the job out",
         }
@@ -408,9 +408,8 @@ impl<'a> Planner<'a> {
         let requested = self.map.list_requested();
         let is_consumer = |unit: &&Unit| {
             let exists = |member: &String| self.stack.old().outline.service_of(member).is_some();
-            !requested.contains(&unit.name)
-                && self.map.servers_of(&unit.name).next().is_some()
-                && unit.members.iter().all(exists)
+            // Its queue may be in a volume, so it needs no link.
+            !unit.is_job && !requested.contains(&unit.name) && unit.members.iter().all(exists)
         };
         let consumers: Vec<&Unit> = self.units.iter().filter(is_consumer).collect();
         if consumers.is_empty() || self.stack.check.is_none() {

@@ -415,5 +415,7 @@ mod tests {
         }
         let plain = "FATAL: password authentication failed";
         assert_eq!(mask_apparent_secrets(plain), plain);
+        let exception = "KeyError: 'DATABASE_URL'";
+        assert_eq!(mask_apparent_secrets(exception), exception);
     }
 }

@@ -8,10 +8,11 @@ use std::path::Path;
 
 use banquet_helper::copy_protocol::digest_file;
 use banquet_sdk::Result;
+use banquet_sdk::releases::MOUNTED_CODE;
 use banquet_sdk_tools::release::Mapping;
 use serde_json::{Value, json};
 
-use crate::compose::isolation::{container_name, entries, escape, items, unescape};
+use crate::compose::isolation::{container_name, entries, escape, unescape};
 use crate::compose::mounts::rewrite::FILE_KINDS;
 use crate::compose::resolved::Resolved;
 use crate::compose::settings::{Settings, no_service};
@@ -20,8 +21,9 @@ use crate::containers::find;
 use crate::engine::client::Engine;
 
 const LABEL: &str = "org.banquet.fingerprint";
-/// Begins the part of a named volume.
+/// These begin the part of a named volume, and that of a mounted path.
 const VOLUME: &str = "the volume ";
+const PATH: &str = "the path ";
 /// These keys do not change the container. The image is compared by its content.
 const IGNORED_KEYS: [&str; 7] = [
     "build",
@@ -73,10 +75,11 @@ pub async fn list_changes(
     let new = take(stack, resolved, member).await?;
     let parts: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     for part in parts {
+        let is_mount = part.starts_with(VOLUME) || part.starts_with(PATH);
         match (old.get(part), new.get(part)) {
             (old, new) if old == new => {}
-            (None, _) if part.starts_with(VOLUME) => changes.push(format!("gains {part}")),
-            (_, None) if part.starts_with(VOLUME) => changes.push(format!("loses {part}")),
+            (None, _) if is_mount => changes.push(format!("gains {part}")),
+            (_, None) if is_mount => changes.push(format!("loses {part}")),
             _ => changes.push(part.clone()),
         }
     }
@@ -115,24 +118,22 @@ async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fi
     }
     describe_files(&mut definition, &resolved.model, &mapping);
     let mut volumes = Vec::new();
+    let mut binds = Vec::new();
     if let Some(mounts) = definition.get_mut("volumes").and_then(Value::as_array_mut) {
         volumes.extend(mounts.extract_if(.., |mount| {
             mount["type"] == "volume" && mount["source"].is_string()
         }));
+        binds.extend(mounts.extract_if(.., |mount| mount["type"] == "bind"));
     }
     // `${PWD}` can be in any text.
     let [own, current] =
         [&mapping.release_top, &mapping.working_top].map(|top| top.to_string_lossy());
+    let hash_value = |value: &Value| hash(&value.to_string().replace(&*own, &current));
     let mut fingerprint: Fingerprint = entries(&definition)
         .filter(|(key, value)| {
             !IGNORED_KEYS.contains(&key.as_str()) && **value != json!({}) && **value != json!([])
         })
-        .map(|(key, value)| {
-            (
-                key.clone(),
-                hash(&value.to_string().replace(&*own, &current)),
-            )
-        })
+        .map(|(key, value)| (key.clone(), hash_value(value)))
         .collect();
     for mount in volumes {
         let key = mount["source"].as_str().unwrap_or_default();
@@ -146,9 +147,11 @@ async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fi
         );
     }
     let policy = cx.config::<Settings>()?.policy(cx)?;
-    for mount in items(&definition["volumes"]).filter(|mount| mount["type"] == "bind") {
+    for mount in &binds {
         let [source, target] =
             ["source", "target"].map(|key| unescape(mount[key].as_str().unwrap_or_default()));
+        let name = name_path(&source.replace(&*own, &current), &cx.root);
+        fingerprint.insert(format!("{PATH}{name} at {target}"), hash_value(mount));
         let path = policy.resolve(Path::new(&source));
         let is_shared = mount["read_only"] != true
             && policy.find_private_source(mount, &resolved.model).is_none();
@@ -158,12 +161,19 @@ async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fi
         digests.retain(|(name, _)| !is_shared || manifest.tracked.contains(*name));
         if !digests.is_empty() {
             fingerprint.insert(
-                format!("code in {target}"),
+                format!("{MOUNTED_CODE}{target}"),
                 hash(&json!(digests).to_string()),
             );
         }
     }
     Ok(fingerprint)
+}
+
+fn name_path(path: &str, root: &Path) -> String {
+    match Path::new(path).strip_prefix(root) {
+        Ok(inner) => format!("./{}", inner.display()),
+        Err(_) => path.into(),
+    }
 }
 
 /// Replaces each use of a secret or a config by its target and its content.
