@@ -9,10 +9,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use banquet_sdk::releases::Release;
-use banquet_sdk::{Error, Result};
+use banquet_sdk::{Error, ErrorKind, Result};
 
 use super::git::{Repository, split_items};
-use super::words::refuse;
 use crate::scratch::Scratch;
 use crate::{os, private};
 
@@ -204,4 +203,8 @@ fn is_source(name: &str) -> bool {
         && ![".env", ".yml", ".yaml"]
             .iter()
             .any(|ending| name.ends_with(ending))
+}
+
+pub(super) fn refuse(message: String) -> Error {
+    Error::new(ErrorKind::Config, message)
 }

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use banquet_sdk::releases::Release;
-use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk::{Error, Result};
 
-use super::export::export_commit;
+use super::export::{export_commit, refuse};
 use super::git::Repository;
 use crate::files::locate;
 use crate::os;
@@ -94,8 +94,4 @@ fn refuse_unknown_ref(word: &str, repository: &Repository) -> Error {
     refuse(message)
         .hint("Fetch it with `git fetch --tags`. A branch that is not checked out may be `origin/NAME`.")
         .hint(FORMS)
-}
-
-pub(super) fn refuse(message: String) -> Error {
-    Error::new(ErrorKind::Config, message)
 }

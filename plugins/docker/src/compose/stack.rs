@@ -81,7 +81,9 @@ impl Stack<'_> {
         let follows_releases = self.is_upgrade || !settings.list_releases(self.cx).is_empty();
         if follows_releases {
             let code_move = CodeMove {
-                stack: self,
+                cx: self.cx,
+                cluster: self.cluster,
+                file_helper: self.file_helper(),
                 resolved,
                 policy: &policy,
             };
@@ -103,7 +105,7 @@ impl Stack<'_> {
             }
             host_ports::add_published(service, member, &ports);
             if follows_releases {
-                fingerprint::add_label(self, resolved, member, service).await?;
+                fingerprint::add_label(self.cx, resolved, member, service).await?;
             }
             let image = service["image"].clone();
             change(service);

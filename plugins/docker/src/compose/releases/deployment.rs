@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use banquet_sdk::releases::{DeployOptions, Participant, RELEASE_KEY, Release};
 use banquet_sdk::{Health, Result};
-use banquet_sdk_tools::compose::Lifetime;
+use banquet_sdk_tools::compose::{Lifetime, Outline, Service};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{jobs, list_needed_members};
+use super::jobs;
 use crate::compose::health::{Subject, settle};
 use crate::compose::resolved::Resolved;
 use crate::compose::services::ComposeServices;
@@ -227,4 +227,9 @@ impl Deployment<'_> {
         }
         Ok(settle(engine, &others, deadline).await?)
     }
+}
+
+pub fn list_needed_members(outline: &Outline, service: &Service) -> Vec<String> {
+    let services = outline.list_dependencies(service).into_iter();
+    services.flat_map(|needed| needed.members.clone()).collect()
 }

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use banquet_helper::copy_protocol::digest_file;
-use banquet_sdk::Result;
 use banquet_sdk::releases::MOUNTED_CODE;
+use banquet_sdk::{Context, Result};
 use banquet_sdk_tools::release::Mapping;
 use serde_json::{Value, json};
 
@@ -16,7 +16,6 @@ use crate::compose::isolation::{container_name, entries, escape, unescape};
 use crate::compose::mounts::rewrite::FILE_KINDS;
 use crate::compose::resolved::Resolved;
 use crate::compose::settings::{Settings, no_service};
-use crate::compose::stack::Stack;
 use crate::containers::find;
 use crate::engine::client::Engine;
 
@@ -40,26 +39,25 @@ type Fingerprint = BTreeMap<String, String>;
 
 /// Labels the definition of `member`. Compose then replaces its container whenever a part has changed.
 pub async fn add_label(
-    stack: &Stack<'_>,
+    cx: &Context,
     resolved: &Resolved,
     member: &str,
     service: &mut Value,
 ) -> Result<()> {
-    let fingerprint = take(stack, resolved, member).await?;
+    let fingerprint = take(cx, resolved, member).await?;
     service["labels"][LABEL] = escape(&json!(fingerprint).to_string()).into();
     Ok(())
 }
 
 /// The parts in which `resolved` and its `image` differ from the container of `member`. Empty if it has none.
 pub async fn list_changes(
-    stack: &Stack<'_>,
+    cx: &Context,
+    engine: &Engine,
     resolved: &Resolved,
     member: &str,
     image: &str,
 ) -> Result<Vec<String>> {
-    let engine = stack.engine;
-    let Some(found) = find::inspect(engine, &container_name(&stack.cx.identity, member)).await?
-    else {
+    let Some(found) = find::inspect(engine, &container_name(&cx.identity, member)).await? else {
         return Ok(Vec::new());
     };
     let mut changes = Vec::new();
@@ -72,7 +70,7 @@ pub async fn list_changes(
         changes.push("definition".into());
         return Ok(changes);
     };
-    let new = take(stack, resolved, member).await?;
+    let new = take(cx, resolved, member).await?;
     let parts: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     for part in parts {
         let is_mount = part.starts_with(VOLUME) || part.starts_with(PATH);
@@ -106,8 +104,7 @@ pub fn hash(text: &str) -> String {
     blake3::hash(text.as_bytes()).to_hex()[..12].into()
 }
 
-async fn take(stack: &Stack<'_>, resolved: &Resolved, member: &str) -> Result<Fingerprint> {
-    let cx = stack.cx;
+async fn take(cx: &Context, resolved: &Resolved, member: &str) -> Result<Fingerprint> {
     let service = resolved.outline.service_of(member);
     let service = service.ok_or_else(|| no_service(&resolved.origin.project, member))?;
     let mapping = Mapping::new(&resolved.origin.release, &cx.root);

@@ -21,8 +21,8 @@ use banquet_sdk::releases::{
     Definition, DeployOptions, Layout, Outdated, Participant, Release, Releases,
 };
 use banquet_sdk::{Context, Result, Section, State};
-use banquet_sdk_tools::compose::{Outline, Service};
 
+use self::deployment::list_needed_members;
 use super::services::ComposeServices;
 use super::settings::Settings;
 use super::{member, secrets};
@@ -76,7 +76,8 @@ impl Releases for ComposeServices {
             let image = model["services"][member]["image"]
                 .as_str()
                 .unwrap_or_default();
-            let differences = fingerprint::list_changes(&stack, &resolved, member, image).await?;
+            let differences =
+                fingerprint::list_changes(cx, &engine, &resolved, member, image).await?;
             changes.insert(member.to_owned(), differences);
         }
         Ok(changes)
@@ -124,9 +125,4 @@ impl Releases for ComposeServices {
             .transpose()?;
         outdated::list_outdated(self, cx, state, update.as_ref()).await
     }
-}
-
-fn list_needed_members(outline: &Outline, service: &Service) -> Vec<String> {
-    let services = outline.list_dependencies(service).into_iter();
-    services.flat_map(|needed| needed.members.clone()).collect()
 }

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::Report;
 use banquet_sdk::releases::Release;
-use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::compose::Storage;
 use banquet_sdk_tools::release::Mapping;
 use serde_json::{Value, json};
@@ -19,10 +19,11 @@ use super::notes::Notes;
 use super::relocation::change_paths;
 use crate::compose::isolation::items;
 use crate::compose::mounts::copies::{Copies, Place, PrivateCopy};
+use crate::compose::mounts::file_helper::FileHelper;
 use crate::compose::mounts::policy::{Policy, Source, Treatment};
 use crate::compose::mounts::sharing::describe_source;
 use crate::compose::resolved::Resolved;
-use crate::compose::stack::Stack;
+use crate::compose::shared::Cluster;
 
 /// The names for one call of the helper. They are its arguments, whose length the kernel limits.
 const NAMES_AT_ONCE: usize = 2000;
@@ -54,7 +55,9 @@ pub fn list_mounted_paths(
 }
 
 pub struct CodeMove<'a> {
-    pub stack: &'a Stack<'a>,
+    pub cx: &'a Context,
+    pub cluster: &'a Cluster,
+    pub file_helper: FileHelper<'a>,
     pub resolved: &'a Resolved,
     pub policy: &'a Policy,
 }
@@ -93,7 +96,7 @@ impl CodeMove<'_> {
             }
             if is_mounted {
                 let began = SystemTime::now();
-                let target = self.resolved.read_manifest(self.stack.cx, path).await?;
+                let target = self.resolved.read_manifest(self.cx, path).await?;
                 self.move_copy(copy, path, &notes.code[&name], &target)
                     .await?;
                 notes.code.insert(name, Manifest::clone(&target));
@@ -105,15 +108,15 @@ impl CodeMove<'_> {
 
     /// Each copy begins as one of the working tree, which may have changed since.
     async fn read_first_code(&self, copy: &PrivateCopy, path: &Path) -> Result<Manifest> {
-        let cx = self.stack.cx;
-        let current = self.stack.cluster.resolved(cx, &[]).await?;
+        let cx = self.cx;
+        let current = self.cluster.resolved(cx, &[]).await?;
         let mut manifest = Manifest::clone(&*current.read_manifest(cx, path).await?);
         let edited = current.list_edited(cx, path, copy.copied_at).await?;
         let names: Vec<String> = edited.into_keys().collect();
         manifest.digests.retain(|name, _| !names.contains(name));
         manifest
             .digests
-            .extend(read_digests(self.stack, &copy.place, &names).await?);
+            .extend(read_digests(self.file_helper, &copy.place, &names).await?);
         Ok(manifest)
     }
 
@@ -124,12 +127,12 @@ impl CodeMove<'_> {
         before: &Manifest,
         target: &Manifest,
     ) -> Result<()> {
-        let cx = self.stack.cx;
+        let cx = self.cx;
         let release = &self.resolved.origin.release;
         let mut differing = before.list_differences(target);
         let is_left_out = |name: &String| self.is_left_out(&path.join(name));
         differing.retain(|name| !is_left_out(name));
-        let actual = read_digests(self.stack, &copy.place, &differing).await?;
+        let actual = read_digests(self.file_helper, &copy.place, &differing).await?;
         let mut plan = before.plan_move(target, &actual);
         plan.replaced.retain(|name| !is_left_out(name));
         let described = describe_source(self.policy, &copy.source);
@@ -147,8 +150,7 @@ impl CodeMove<'_> {
         for names in plan.replaced.chunks(NAMES_AT_ONCE) {
             let arguments = [&["replace", "/from", "/to"].map(String::from), names].concat();
             let replacing = async {
-                self.stack
-                    .file_helper()
+                self.file_helper
                     .start(mounts.clone(), &arguments)
                     .await?
                     .next()
@@ -170,7 +172,7 @@ impl CodeMove<'_> {
 
     /// The working tree is never changed, so a service that writes to it can run no other code from there.
     async fn refuse_shared_code(&self, storage: &Storage, path: &Path) -> Result<()> {
-        let cx = self.stack.cx;
+        let cx = self.cx;
         let release = &self.resolved.origin.release;
         let treatment = self.policy.treatment(storage);
         if release.root == cx.root || ![Treatment::Shared, Treatment::Listed].contains(&treatment) {
@@ -178,7 +180,6 @@ impl CodeMove<'_> {
         }
         let own = self.resolved.read_manifest(cx, path).await?;
         let current = self
-            .stack
             .cluster
             .resolved(cx, &[])
             .await?
@@ -201,7 +202,7 @@ impl CodeMove<'_> {
 
 /// The digests of those of `names` that the copy has.
 pub async fn read_digests(
-    stack: &Stack<'_>,
+    file_helper: FileHelper<'_>,
     place: &Place,
     names: &[String],
 ) -> Result<BTreeMap<String, u64>> {
@@ -209,7 +210,7 @@ pub async fn read_digests(
     for names in names.chunks(NAMES_AT_ONCE) {
         let arguments = [&["digest", "/copy"].map(String::from), names].concat();
         let mounts = vec![place.describe_mount("/copy")];
-        let mut reports = stack.file_helper().start(mounts, &arguments).await?;
+        let mut reports = file_helper.start(mounts, &arguments).await?;
         while let Some(report) = reports.next().await? {
             if let Report::Digest(index, digest) = report {
                 digests.extend(names.get(index).map(|name| (name.clone(), digest)));

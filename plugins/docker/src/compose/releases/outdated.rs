@@ -213,7 +213,7 @@ impl Review<'_> {
             };
             let edited = self.resolved.list_edited(cx, &path, copy.copied_at).await?;
             let names: Vec<String> = edited.keys().cloned().collect();
-            let actual = read_digests(&self.stack, &place, &names).await?;
+            let actual = read_digests(self.stack.file_helper(), &place, &names).await?;
             // A new file that git does not know may be a report of the test.
             let outdated = edited.iter().find(|(name, file)| {
                 let old = actual.get(*name).copied();
