@@ -3,10 +3,10 @@
 
 use banquet_core::Environment;
 use banquet_core::config::LoadOptions;
-use banquet_core::explore::{LOCK, PROJECT_FILE, UNFINISHED_FILE};
+use banquet_core::explore::{self, PROJECT_FILE, UNFINISHED_FILE};
 use banquet_core::matrix::Selection;
 use banquet_core::plan::Command;
-use banquet_core::state::{Found, Lock, Maker, Project};
+use banquet_core::state::{Maker, Project};
 
 use super::args::{Act, Common};
 use super::checkouts;
@@ -37,7 +37,7 @@ impl Exploration {
             return Ok(None);
         };
         let project = Project::new(&files.root, None, &files.environment);
-        let is_running = matches!(Lock::look(&project.kitchen(), LOCK), Ok(Found::Held(_)));
+        let is_running = explore::is_running(&project);
         let is_unfinished = is_running || has_machines(&project);
         let has_instances = |own: Loaded| !own.session.matrix().instances.is_empty();
         let has_own_file = loaded::has_usual_file(&files.root)
@@ -75,7 +75,7 @@ impl Exploration {
             ..act.clone()
         };
         let exit = run::perform(Command::Destroy, &act)?;
-        checkouts::remove_unused(&self.project);
+        checkouts::remove_unused(&self.project, &[]);
         Ok(exit)
     }
 }

@@ -14,7 +14,7 @@ use crate::cli::checkouts;
 use crate::cli::error::{CliError, plugin};
 use crate::cli::exit::Exit;
 use crate::cli::exploration::Exploration;
-use crate::cli::loaded::{Loaded, note_newer_files};
+use crate::cli::loaded::{Loaded, note_newer_files, working_directory};
 use crate::cli::runtime::runtime;
 use crate::cli::snapshots;
 use crate::cli::terminal::table::{self, Cell};
@@ -44,6 +44,10 @@ pub struct Gc {
 
 /// Lists what was left behind, or removes it.
 pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
+    let recent_checkouts = match gc.older_than {
+        Some(age) => checkouts::list_recent(&working_directory()?, age),
+        None => Vec::new(),
+    };
     let exploration = Exploration::find(&gc.common)?;
     let stand_in = exploration.as_ref().filter(|found| !found.has_own_file);
     if stand_in.is_some_and(|found| found.is_running) {
@@ -84,13 +88,10 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         }
         out.flush()?;
     }
-    // A checkout is as young as its last use, which this command may have been.
-    if gc.older_than.is_none() {
-        if gc.yes {
-            checkouts::remove_unused(session.project());
-        } else {
-            checkouts::name_unused(session.project());
-        }
+    if gc.yes {
+        checkouts::remove_unused(session.project(), &recent_checkouts);
+    } else {
+        checkouts::name_unused(session.project(), &recent_checkouts);
     }
     let mut exit = Exit::Success;
     for silent in &garbage.silent {

@@ -1,6 +1,6 @@
 //! The parts of `--partition`, and the reports that a build server reads.
 
-use banquet_test_kit::{kitchen_path, repository};
+use banquet_test_kit::repository;
 
 use super::{case, cluster, edit};
 use crate::support::{ignore_without, is_junit, require};
@@ -16,9 +16,7 @@ fn each_part_of_the_documented_pipeline_has_a_case_and_its_own_files() {
     let mut empty_parts = 0;
     for part in 1..=4 {
         let output = project
-            .other_command("sh")
-            .args(["-ec", &format!("kitchen() {{ \"$0\" \"$@\"; }}\n{script}")])
-            .arg(kitchen_path())
+            .script_command(script)
             .env("PART", part.to_string())
             .output()
             .unwrap();

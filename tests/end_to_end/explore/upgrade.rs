@@ -1,6 +1,6 @@
 //! `--upgrade-from` on machines that are converged.
 
-use banquet_test_kit::{kitchen_path, repository};
+use banquet_test_kit::repository;
 use serde_json::{Value, json};
 
 use crate::support::{Project, ignore_without, is_junit, processes, require};
@@ -134,6 +134,32 @@ fn wrong_release_or_an_interruption_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs git, sandbox"]
+fn gc_with_an_age_removes_only_a_checkout_that_is_older() {
+    require("git");
+    require("sandbox");
+    let config = "
+driver: {name: sandbox}
+platforms: [{name: linux}]
+suites: [{name: db}]
+multisuites: [{name: shop, release: first, steps: [create db]}]";
+    let project = Project::new().file("kitchen.yml", config);
+    for arguments in [
+        "init -q",
+        "add kitchen.yml",
+        "commit -qm first",
+        "tag first",
+    ] {
+        git(&project, arguments);
+    }
+    project.kitchen("test").succeeds();
+    project.kitchen("gc --yes --older-than 6h").succeeds();
+    assert!(project.has(".kitchen/releases"));
+    project.kitchen("gc --yes --older-than 1ms").succeeds();
+    assert!(!project.has(".kitchen/releases"));
+}
+
+#[test]
 #[ignore = "needs ansible, docker, docker-ansible, git"]
 fn playbook_that_moves_its_data_without_a_migration_is_found() {
     for need in ["ansible", "docker", "docker-ansible", "git"] {
@@ -204,12 +230,7 @@ fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
             git(&project, arguments);
         }
     }
-    let output = project
-        .other_command("sh")
-        .args(["-ec", &format!("kitchen() {{ \"$0\" \"$@\"; }}\n{script}")])
-        .arg(kitchen_path())
-        .output()
-        .unwrap();
+    let output = project.script_command(script).output().unwrap();
     assert_eq!(output.status.code(), Some(10), "{output:?}");
     let report = project.read("junit-upgrade.xml");
     is_junit(&report);

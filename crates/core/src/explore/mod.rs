@@ -34,5 +34,12 @@ pub use settings::{Concurrency, Settings};
 pub use shared::{Options, Update};
 pub use stack::Stack;
 
+use crate::state::{Found, Lock, Project};
+
 /// The name of the lock that an exploration holds.
 pub const LOCK: &str = crate::config::reproducer::EXPLORATION_LOCK;
+
+/// Whether a process explores `project` now.
+pub fn is_running(project: &Project) -> bool {
+    matches!(Lock::look(&project.kitchen(), LOCK), Ok(Found::Held(_)))
+}

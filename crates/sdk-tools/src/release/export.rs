@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use banquet_sdk::releases::Release;
 use banquet_sdk::{Error, ErrorKind, Result};
@@ -76,14 +76,19 @@ pub fn remove_export(export: &Path) {
 
 fn remove_unused_exports(root: &Path) {
     for export in list_exports(root) {
-        let marker = fs::metadata(export.with_extension(USE_EXTENSION));
-        let used = marker
-            .or_else(|_| export.metadata())
-            .and_then(|found| found.modified());
-        if used.is_ok_and(|time| time + KEPT_FOR < SystemTime::now()) {
+        if is_unused_for(&export, KEPT_FOR) {
             remove_export(&export);
         }
     }
+}
+
+/// Whether no command has read `export` within the last `time`.
+pub fn is_unused_for(export: &Path, time: Duration) -> bool {
+    let marker = fs::metadata(export.with_extension(USE_EXTENSION));
+    let last_use = marker
+        .or_else(|_| export.metadata())
+        .and_then(|found| found.modified());
+    last_use.is_ok_and(|moment| moment.elapsed().is_ok_and(|idle| idle > time))
 }
 
 /// The directory appears when it is complete.

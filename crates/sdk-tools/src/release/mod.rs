@@ -13,6 +13,6 @@ mod tests;
 mod words;
 
 pub use code::{Code, CodeFile, CodeReader};
-pub use export::{list_exports, remove_export};
+pub use export::{is_unused_for, list_exports, remove_export};
 pub use mapping::Mapping;
 pub use words::find_release;

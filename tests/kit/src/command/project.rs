@@ -235,6 +235,14 @@ impl Project {
         command
     }
 
+    /// A shell for `script`, in which `kitchen` is the program under test. It ends at the first failure.
+    pub fn script_command(&self, script: &str) -> Command {
+        let mut command = self.other_command("sh");
+        command.args(["-ec", &format!("kitchen() {{ \"$0\" \"$@\"; }}\n{script}")]);
+        command.arg(&self.program);
+        command
+    }
+
     fn destroy_command(&self) -> Command {
         self.build_command(&format!("destroy all --snapshots {}", self.cleanup_options))
     }
