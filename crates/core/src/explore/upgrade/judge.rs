@@ -181,7 +181,7 @@ pub(super) fn describe(
         .quote_for_finding(&members);
     let rule = stage.promise.word;
     let fault = stage.fault;
-    let member = name_in_accept(author.writer.stack, &members, &new_lines);
+    let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);
     Finding {
         rule: rule.into(),
         severity: Some(Severity::Damage),
@@ -201,11 +201,19 @@ pub(super) fn describe(
     }
 }
 
-/// The service of the first of `members` that `lines` quote.
-fn name_in_accept<'a>(stack: &'a Stack, members: &'a [String], lines: &[String]) -> &'a str {
+/// The service of the first of `members` that `lines` quote, or else of the first one with the most changes.
+fn name_in_accept<'a>(
+    stack: &'a Stack,
+    members: &'a [String],
+    lines: &[String],
+    trace: &Trace,
+) -> &'a str {
+    let changes = read_changes(trace).unwrap_or_default();
+    let count_changes = |member: &&String| changes.get(*member).map_or(0, Vec::len);
+    let most_changed = members.iter().rev().max_by_key(count_changes);
     let mut quoted = lines.iter().filter_map(|line| line.split(' ').next());
     let member = quoted.find_map(|suite| members.iter().find(|member| *member == suite));
-    let member = member.or(members.first()).map_or("", String::as_str);
+    let member = member.or(most_changed).map_or("", String::as_str);
     let service = stack.outline.service_of(member);
     service.map_or(member, |service| &service.name)
 }
