@@ -24,7 +24,7 @@ pub const MOUNTED_CODE: &str = "code in ";
 /// The files and variables of one version of the project.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {
-    /// As the user wrote it. Empty for the working tree.
+    /// The ref or directory and the `NAME=VALUE` pairs that the user gave. Empty for the working tree.
     pub words: Vec<String>,
     /// The counterpart of the project's directory.
     pub root: PathBuf,

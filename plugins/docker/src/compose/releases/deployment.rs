@@ -9,10 +9,11 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::jobs;
+use super::target::Target;
 use crate::compose::health::{Subject, settle};
 use crate::compose::resolved::Resolved;
 use crate::compose::services::ComposeServices;
-use crate::compose::settings::{Settings, no_service};
+use crate::compose::settings::no_service;
 use crate::compose::shared::Outcome;
 use crate::compose::stack::Stack;
 use crate::compose::stored_file::require_file;
@@ -43,24 +44,22 @@ pub async fn deploy(
         return Ok(());
     };
     let cx = &first.cx.clone();
-    let settings: Settings = cx.config()?;
-    let engine = services.engine(cx, &first.state).await?;
-    let cluster = services.clusters.get(cx);
-    let resolved = cluster.resolved(cx, &release.words).await?;
+    let target = Target::open(services, cx, &first.state, release).await?;
+    let engine = &target.engine;
     let deployment = Deployment {
-        stack: services.stack(cx, &engine, &cluster, settings.project(cx)?),
-        resolved: &resolved,
+        stack: target.stack()?,
+        resolved: &target.resolved,
         model: require_file(cx)?,
-        limit: settings.start_timeout(),
+        limit: target.settings.start_timeout(),
     };
     let mut launches = Vec::new();
     let mut subjects = Vec::new();
     let mut jobs = Vec::new();
     for member in members.iter_mut() {
         let old = member::subject(&member.cx, &member.state)?;
-        let has_finished = old.health(&engine).await? == Health::Finished;
+        let has_finished = old.health(engine).await? == Health::Finished;
         let is_current = !member.is_changed && Release::read_words(&member.state) == release.words;
-        launches.push(read_launch(&engine, &old).await?);
+        launches.push(read_launch(engine, &old).await?);
         let new = deployment.record(member).await?;
         let is_job =
             new.lifetime == Lifetime::OneShot || (has_finished && new.lifetime != Lifetime::Server);
@@ -76,11 +75,11 @@ pub async fn deploy(
     let result = cx.bounded("the upgrade of the services", starting).await;
     for (member, before) in members.iter_mut().zip(&launches) {
         let subject = member::subject(&member.cx, &member.state)?;
-        let now = read_launch(&engine, &subject).await?;
+        let now = read_launch(engine, &subject).await?;
         member.is_touched = now != *before;
         if before.is_none() {
             // Its `create` has nothing more to start.
-            let mut queue = cluster.queue.lock().await;
+            let mut queue = target.cluster.queue.lock().await;
             queue
                 .pending
                 .retain(|pending| pending.suite != subject.suite);
@@ -91,10 +90,10 @@ pub async fn deploy(
             queue.results.insert(subject.suite, outcome);
         } else if member.is_touched {
             services
-                .startup(&engine, &member.cx)
+                .startup(engine, &member.cx)
                 .record_image_ports(&mut member.state)
                 .await?;
-            member::record_addresses(&engine, services.reach(), &member.cx, &mut member.state)
+            member::record_addresses(engine, services.reach(), &member.cx, &mut member.state)
                 .await?;
         }
     }

@@ -13,6 +13,7 @@ pub mod mounted_code;
 pub mod notes;
 mod outdated;
 pub mod relocation;
+mod target;
 
 use std::collections::BTreeMap;
 
@@ -23,6 +24,7 @@ use banquet_sdk::releases::{
 use banquet_sdk::{Context, Result, Section, State};
 
 use self::deployment::list_needed_members;
+use self::target::Target;
 use super::services::ComposeServices;
 use super::settings::Settings;
 use super::{member, secrets};
@@ -64,20 +66,22 @@ impl Releases for ComposeServices {
         release: &Release,
         suites: &[String],
     ) -> Result<BTreeMap<String, Vec<String>>> {
-        let settings: Settings = cx.config()?;
-        let engine = self.engine(cx, state).await?;
-        let cluster = self.clusters.get(cx);
-        let stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
-        let resolved = cluster.resolved(cx, &release.words).await?;
+        let target = Target::open(self, cx, state, release).await?;
         let members: Vec<&str> = suites.iter().map(String::as_str).collect();
-        let model = stack.build_without_defining(&resolved, &members).await?;
+        let Target {
+            engine, resolved, ..
+        } = &target;
+        let model = target
+            .stack()?
+            .build_without_defining(resolved, &members)
+            .await?;
         let mut changes = BTreeMap::new();
         for member in members {
             let image = model["services"][member]["image"]
                 .as_str()
                 .unwrap_or_default();
             let differences =
-                fingerprint::list_changes(cx, &engine, &resolved, member, image).await?;
+                fingerprint::list_changes(cx, engine, resolved, member, image).await?;
             changes.insert(member.to_owned(), differences);
         }
         Ok(changes)
@@ -90,17 +94,14 @@ impl Releases for ComposeServices {
         release: &Release,
         suites: &[String],
     ) -> Result<()> {
-        let settings: Settings = cx.config()?;
-        let engine = self.engine(cx, state).await?;
-        let cluster = self.clusters.get(cx);
-        let mut stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
-        stack.is_upgrade = true;
-        let resolved = cluster.resolved(cx, &release.words).await?;
-        member::record_resources(cx, &resolved, state)?;
+        let target = Target::open(self, cx, state, release).await?;
+        member::record_resources(cx, &target.resolved, state)?;
         state.checkpoint()?;
         let members: Vec<&str> = suites.iter().map(String::as_str).collect();
+        let mut stack = target.stack()?;
+        stack.is_upgrade = true;
         stack
-            .define(&resolved, BTreeMap::new(), &members, |_| {})
+            .define(&target.resolved, BTreeMap::new(), &members, |_| {})
             .await?;
         Ok(())
     }

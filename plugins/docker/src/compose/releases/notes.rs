@@ -1,5 +1,5 @@
-//! What a cluster remembers of its jobs and of the code in its copies. The Compose file is no place for long lists,
-//! because each call of Compose reads it.
+//! Records which jobs have run, and which code each private copy has. These lists can be long, so they are
+//! stored apart from the Compose file, which each call of Compose parses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -1,0 +1,48 @@
+//! What each call of an upgrade needs: the engine, the cluster, and the model of the release to which it moves.
+
+use std::sync::Arc;
+
+use banquet_sdk::releases::Release;
+use banquet_sdk::{Context, Result, State};
+
+use crate::compose::resolved::Resolved;
+use crate::compose::services::ComposeServices;
+use crate::compose::settings::Settings;
+use crate::compose::shared::Cluster;
+use crate::compose::stack::Stack;
+use crate::engine::client::Engine;
+
+pub struct Target<'a> {
+    services: &'a ComposeServices,
+    cx: &'a Context,
+    pub settings: Settings,
+    pub engine: Engine,
+    pub cluster: Arc<Cluster>,
+    pub resolved: Arc<Resolved>,
+}
+
+impl<'a> Target<'a> {
+    pub async fn open(
+        services: &'a ComposeServices,
+        cx: &'a Context,
+        state: &State,
+        release: &Release,
+    ) -> Result<Self> {
+        let cluster = services.clusters.get(cx);
+        Ok(Self {
+            services,
+            cx,
+            settings: cx.config()?,
+            engine: services.engine(cx, state).await?,
+            resolved: cluster.resolved(cx, &release.words).await?,
+            cluster,
+        })
+    }
+
+    pub fn stack(&self) -> Result<Stack<'_>> {
+        let project = self.settings.project(self.cx)?;
+        Ok(self
+            .services
+            .stack(self.cx, &self.engine, &self.cluster, project))
+    }
+}
