@@ -30,3 +30,9 @@ impl From<Outcome> for event::Outcome {
         }
     }
 }
+
+/// Whether `message` already has the text of `line`, which has the form `member | text`.
+pub(crate) fn is_quoted_in(message: &str, line: &str) -> bool {
+    let text = line.split_once(" | ").map_or(line, |(_, text)| text);
+    message.lines().any(|own| own.trim() == text.trim())
+}

@@ -9,7 +9,7 @@ use banquet_sdk_tools::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::outcome::{Failure, is_quoted_in};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
@@ -140,7 +140,8 @@ pub(crate) async fn explain_failure(
         Err(exit) if exit.message == failure.message => exit,
         Err(exit) => exit.hint(format!("The step failed with: {}", failure.message)),
         Ok(()) => {
-            let lines = job.services.last_output(suite);
+            let mut lines = job.services.last_output(suite);
+            lines.retain(|line| !is_quoted_in(&failure.message, line));
             // A step inside of this one may have added it.
             if lines.is_empty() || failure.hints.iter().any(|it| it == OUTPUT_HEADING) {
                 return failure;
