@@ -57,6 +57,16 @@ volumes: {{data: }}"
     project
 }
 
+/// The worker has no link, as if its queue were in a volume.
+fn project_with_worker() -> Project {
+    let worker = "services:\n  worker: {<<: *idle, volumes: ['./app:/app:ro']}\n";
+    let project = project();
+    for path in ["old/compose.yaml", "compose.yaml"] {
+        project.write(path, &project.read(path).replace("services:\n", worker));
+    }
+    project
+}
+
 fn explore(project: &Project, options: &str, code: i32) -> Value {
     let ran = project
         .kitchen(&format!("explore --format json {options}"))
@@ -79,12 +89,7 @@ fn assert_finding(project: &Project, rule: &str, fault: &str) -> String {
 #[test]
 #[ignore = "needs compose, curl"]
 fn sound_release_has_a_safe_order_and_a_way_back() {
-    // The worker has no link, as if its queue were in a volume.
-    let worker = "services:\n  worker: {<<: *idle, volumes: ['./app:/app:ro']}\n";
-    let project = project();
-    for path in ["old/compose.yaml", "compose.yaml"] {
-        project.write(path, &project.read(path).replace("services:\n", worker));
-    }
+    let project = project_with_worker();
     let results = explore(&project, "--gate --html page.html", 0);
     let experiments = results["experiments"].as_array().unwrap();
     assert!(
@@ -178,13 +183,19 @@ fn service_that_overtakes_a_slow_migration_is_found_and_depends_on_mends_it() {
 
 #[test]
 #[ignore = "needs compose, curl"]
-fn migration_that_leaves_its_lock_is_found() {
+fn migration_that_leaves_its_lock_is_found_and_waiting_jobs_are_not_blamed() {
     let job = "mkdir /data/lock || exit 9; sleep 1; echo a b >> /data/schema; rmdir /data/lock";
-    assert_finding(
-        &project().file("app/migrate", job),
-        "upgrades",
-        "interrupted-migration",
-    );
+    let project = project_with_worker().file("app/migrate", job);
+    let results = explore(&project, "", 10);
+    let experiments = results["experiments"].as_array().unwrap();
+    let broken_by = |fault: &str| {
+        let trial = experiments.iter().find(|trial| trial["fault"] == fault);
+        trial.unwrap()["broken"].clone()
+    };
+    assert_eq!(broken_by("interrupted-migration"), json!(["upgrades"]));
+    assert_eq!(broken_by("waiting-jobs"), json!([]));
+    assert_eq!(results["findings"].as_array().unwrap().len(), 1);
+    assert_eq!(results["not_covered"]["not_run"], json!([]));
 }
 
 #[test]

@@ -134,10 +134,7 @@ impl<'a> Runner<'a> {
 
     /// Runs the plain upgrade, and fills the queue. Returns whether `lab` is at the new release.
     async fn begin(&self, lab: &Lab<'a>) -> Result<bool, Failure> {
-        let plain = Series {
-            stages: vec![self.plan().plain_upgrade],
-            begins_upgraded: false,
-        };
+        let plain = Series::single(self.plan().plain_upgrade);
         self.planned.replace(vec![plain.clone()]);
         self.plan_the_rest();
         let is_upgraded = self.run_series(lab, plain.clone(), false).await?;
@@ -221,6 +218,11 @@ impl<'a> Runner<'a> {
         let mut repeated = HashSet::new();
         while let Some(index) = self.find_next(&series) {
             let stage = &stages[index];
+            // An earlier run that this one resumes has tried them.
+            if stage.parts.iter().any(|part| self.has_result(part)) {
+                self.queue_parts(stage);
+                return Ok(is_upgraded);
+            }
             if self.shared.started.elapsed() >= self.shared.stack.settings.budget() {
                 return Ok(false);
             }
@@ -232,7 +234,11 @@ impl<'a> Runner<'a> {
                 return Ok(false);
             }
             let lead = &stages[position.unwrap_or(0)..index];
-            let Some(seen) = self.run_stage(lab, lead, stage).await? else {
+            let seen = self.run_stage(lab, lead, stage).await?;
+            if !stage.parts.is_empty() {
+                return self.settle_parts(stage, seen);
+            }
+            let Some(seen) = seen else {
                 return Ok(false);
             };
             position = seen.trace.failure().is_none().then_some(index + 1);
@@ -245,6 +251,30 @@ impl<'a> Runner<'a> {
             }
         }
         Ok(position == Some(stages.len()))
+    }
+
+    /// Files a pass of `stage` for each of its parts, or else queues them. Returns whether it has passed.
+    fn settle_parts(&self, stage: &Stage, seen: Option<Observation>) -> Result<bool, Failure> {
+        let Some(seen) = seen.filter(|seen| seen.trace.failure().is_none()) else {
+            let name = stage.name();
+            self.shared
+                .note(format!("{name} has failed, so each of the two runs alone."));
+            self.queue_parts(stage);
+            return Ok(false);
+        };
+        for part in &stage.parts {
+            self.add_trial(&summarize(part, &seen));
+        }
+        self.shared.store()?;
+        Ok(true)
+    }
+
+    fn queue_parts(&self, stage: &Stage) {
+        let parts = stage.parts.iter().cloned().map(Series::single);
+        self.queue
+            .borrow_mut()
+            .get_or_insert_default()
+            .extend(parts);
     }
 
     /// The index of its first stage without a result, unless one before that ends the series.
@@ -304,9 +334,11 @@ impl<'a> Runner<'a> {
         if is_plain || refusal.cause != Cause::Config {
             return Err(refusal);
         }
-        self.dead_ends.borrow_mut().insert(name.clone());
-        let gaps = &mut self.shared.results.borrow_mut().not_covered;
-        gaps.unsupported.insert(name, refusal.message);
+        if stage.parts.is_empty() {
+            self.dead_ends.borrow_mut().insert(name.clone());
+            let gaps = &mut self.shared.results.borrow_mut().not_covered;
+            gaps.unsupported.insert(name, refusal.message);
+        }
         Ok(None)
     }
 
@@ -379,9 +411,10 @@ impl<'a> Runner<'a> {
             let reachable = series
                 .stages
                 .iter()
-                .take_while(|stage| !self.is_dead_end(stage));
+                .take_while(|stage| !self.is_dead_end(stage))
+                .flat_map(Stage::list_experiments);
             for name in reachable
-                .filter(|stage| !self.has_result(stage))
+                .filter(|stage| !self.has_result(stage) && !self.is_dead_end(stage))
                 .map(Stage::name)
             {
                 if !names.contains(&name) {

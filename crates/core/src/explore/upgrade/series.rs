@@ -28,6 +28,15 @@ pub(super) struct Series {
     pub begins_upgraded: bool,
 }
 
+impl Series {
+    pub fn single(stage: Stage) -> Self {
+        Self {
+            stages: vec![stage],
+            begins_upgraded: false,
+        }
+    }
+}
+
 pub(super) struct Program {
     pub plain_upgrade: Stage,
     /// All other experiments.
@@ -88,10 +97,6 @@ impl<'a> Planner<'a> {
             stages: [self.safe_upgrade()].into_iter().chain(stages).collect(),
             begins_upgraded: true,
         };
-        let single = |stage: Stage| Series {
-            stages: vec![stage],
-            begins_upgraded: false,
-        };
         let restarts = self.list_restarts();
         program
             .series
@@ -99,18 +104,15 @@ impl<'a> Planner<'a> {
         program.series.push(upgraded(self.back_and_forward()));
         if self.stack.settings.upgrade_command.is_none() {
             self.add_orders(&mut program);
-            let others = [
-                self.slow_migration(),
-                self.interrupted_migration(),
-                self.waiting_jobs(),
-            ];
+            let others = [self.slow_migration(), self.interruption_with_waiting_jobs()];
             program
                 .series
-                .extend(others.into_iter().flatten().map(single));
+                .extend(others.into_iter().flatten().map(Series::single));
         }
         for fault in promises::FAULTS {
-            let mut stages = program.series.iter().flat_map(|series| &series.stages);
-            if !stages.any(|stage| stage.fault == fault) {
+            let stages = program.series.iter().flat_map(|series| &series.stages);
+            let mut experiments = stages.flat_map(Stage::list_experiments);
+            if !experiments.any(|stage| stage.fault == fault) {
                 program
                     .skipped
                     .insert(fault.into(), self.explain_absence(fault).into());
@@ -164,6 +166,7 @@ impl<'a> Planner<'a> {
             is_mixed: false,
             witnesses: Vec::new(),
             substitutes: Vec::new(),
+            parts: Vec::new(),
         }
     }
 
@@ -381,6 +384,24 @@ impl<'a> Planner<'a> {
         );
         stage.members.splice(..0, list_members(early));
         Some(stage)
+    }
+
+    /// One stage for both experiments, or the one that the cluster has a use for.
+    fn interruption_with_waiting_jobs(&self) -> Option<Stage> {
+        let (interruption, waiting) = match (self.interrupted_migration(), self.waiting_jobs()) {
+            (Some(interruption), Some(waiting)) => (interruption, waiting),
+            (interruption, waiting) => return interruption.or(waiting),
+        };
+        // The queues must fill before the migration, which can break the old producers.
+        let mut moves = waiting.moves.clone();
+        let upgrade_begins = moves.len() - self.safe_upgrade().moves.len();
+        moves.insert(upgrade_begins, interruption.moves[0].clone());
+        Some(Stage {
+            target: format!("{} with {}", interruption.target, waiting.name()),
+            moves,
+            parts: vec![interruption.clone(), waiting],
+            ..interruption
+        })
     }
 
     fn interrupted_migration(&self) -> Option<Stage> {

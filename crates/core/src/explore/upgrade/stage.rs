@@ -57,11 +57,22 @@ pub(super) struct Stage {
     pub witnesses: Vec<Vec<String>>,
     /// The forms that a confirmation tries in place of it.
     pub substitutes: Vec<Self>,
+    /// The experiments that it combines, to save a start of the cluster. They run apart unless it passes.
+    pub parts: Vec<Self>,
 }
 
 impl Stage {
     pub fn name(&self) -> String {
         format!("{} {}", self.fault, self.target)
+    }
+
+    /// Its parts, or else itself.
+    pub fn list_experiments(&self) -> &[Self] {
+        if self.parts.is_empty() {
+            std::slice::from_ref(self)
+        } else {
+            &self.parts
+        }
     }
 
     pub fn is_by_command(&self) -> bool {
