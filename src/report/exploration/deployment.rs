@@ -20,6 +20,7 @@ const QUESTIONS: [(&str, &str); 6] = [
     (INTERRUPTION, "interrupt the migration"),
 ];
 const INTERRUPTION: &str = "interrupted-migration";
+const MIXED: &str = "mixed";
 const IN_TURN: &str = "upgrade in turn";
 
 pub struct Row<'a> {
@@ -102,7 +103,7 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
     rows.extend(
         upgrade
             .skipped
-            .get("mixed")
+            .get(MIXED)
             .map(|reason| Row::without_trial(IN_TURN, reason)),
     );
     for (fault, question) in QUESTIONS {
@@ -118,7 +119,7 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
             let reason = upgrade
                 .skipped
                 .get(fault)
-                .map_or(explain_gap(results), String::as_str);
+                .map_or(explain_gap(results, fault), String::as_str);
             rows.push(Row::without_trial(question, reason));
         }
     }
@@ -126,8 +127,12 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
 }
 
 /// Why an experiment that was planned has not run.
-fn explain_gap(results: &Exploration) -> &'static str {
-    if results.not_covered.not_run.is_empty() && results.not_covered.unsupported.is_empty() {
+fn explain_gap(results: &Exploration, fault: &str) -> &'static str {
+    let gaps = &results.not_covered;
+    let has_fault = |name: &String| name.split(' ').next() == Some(fault);
+    if gaps.not_run.iter().any(has_fault) {
+        "the run has ended before it"
+    } else if gaps.unsupported.is_empty() {
         "an experiment before it has failed"
     } else {
         "see what was not covered"
@@ -172,7 +177,7 @@ fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Row<'a> {
         .iter()
         .rfind(|trial| results.is_safe(trial) == order.is_safe);
     let Some(trial) = deciding else {
-        return Row::without_trial(&question, explain_gap(results));
+        return Row::without_trial(&question, explain_gap(results, MIXED));
     };
     let mut row = describe_trial(results, question, trial);
     row.details = match order.is_safe {

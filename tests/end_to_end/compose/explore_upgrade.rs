@@ -130,7 +130,9 @@ fn sound_release_has_a_safe_order_and_a_way_back() {
 fn migration_that_breaks_the_old_app_is_a_finding_only_with_replicas() {
     // The way back adds the old column again.
     let project = project().file("app/migrate", "echo b > /data/schema");
-    assert_finding(&project, "coexists", "mixed");
+    let reproducer = assert_finding(&project, "coexists", "mixed");
+    let title = "After an upgrade of migrate and not of app1, app2,";
+    assert!(project.read(&reproducer).contains(title));
     project.write(
         "kitchen.local.yml",
         "explore: {rules: {coexists: false, drains: false}}",
@@ -154,6 +156,19 @@ fn migration_that_breaks_the_old_app_is_a_finding_only_with_replicas() {
 #[ignore = "needs compose, curl"]
 fn replica_that_fails_requests_while_it_stops_is_found() {
     let start = START.replace("trap exit", "trap 'touch /closed; sleep 0.9; exit'");
+    let project = project()
+        .file("app/start", &start)
+        .script("app/cgi-bin/page", &page("test ! -e /closed"));
+    assert_finding(&project, "drains", "redeploy");
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn request_that_only_a_later_stop_loses_is_found() {
+    let start = START.replace(
+        "trap exit",
+        "trap 'mkdir /stopped || { touch /closed; sleep 0.9; rm /closed; }; exit'",
+    );
     let project = project()
         .file("app/start", &start)
         .script("app/cgi-bin/page", &page("test ! -e /closed"));

@@ -99,14 +99,19 @@ impl Lines {
             .collect()
     }
 
-    /// Members that report a problem come first, and the others then get one line each. A periodic job of a
-    /// healthy member prints new lines too. Without such a report, the members in `hit` come first.
-    pub fn quote_for_finding(mut self, hit: &[String]) -> Vec<String> {
+    /// The members whose last lines report a problem.
+    pub fn list_troubled(&self) -> Vec<String> {
         let troubled = self.0.iter().filter(|(_, lines)| {
             let mut last = lines.values().rev().take(SHOWN_LINES);
             last.any(|line| reports_problem(line))
         });
-        let troubled: Vec<String> = troubled.map(|(suite, _)| suite.clone()).collect();
+        troubled.map(|(suite, _)| suite.clone()).collect()
+    }
+
+    /// Members that report a problem come first, and the others then get one line each. A periodic job of a
+    /// healthy member prints new lines too. Without such a report, the members in `hit` come first.
+    pub fn quote_for_finding(mut self, hit: &[String]) -> Vec<String> {
+        let troubled = self.list_troubled();
         if troubled.is_empty() {
             return self.quote(hit);
         }

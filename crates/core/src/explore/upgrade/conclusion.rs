@@ -65,7 +65,7 @@ pub(in crate::explore) fn find_weakness(results: &Exploration) -> Option<WeakPas
                 "the budget ended before {}",
                 count_of(not_run, "experiment")
             ),
-            "Raise `--budget`, or use `--concurrency=auto`.",
+            "Raise `--budget`. If processors are idle, `--concurrency=auto` helps too.",
         )
     } else if upgrade.changes.is_empty() {
         (

@@ -148,7 +148,10 @@ pub(super) fn describe(
 ) -> Finding {
     let trace = &seen.trace;
     let crashed = list_crashed(trace).into_iter().map(|(member, _)| member);
-    let members: BTreeSet<String> = stage.members.iter().cloned().chain(crashed).collect();
+    let output = seen.output.list_new(usual_lines);
+    let mut members: BTreeSet<String> = stage.members.iter().cloned().chain(crashed).collect();
+    let troubled = output.list_troubled().into_iter();
+    members.extend(troubled.filter(|member| stage.old_members.contains(member)));
     let members: Vec<String> = members.into_iter().collect();
     let failed = trace
         .repetitions(trace.last_phase())
@@ -175,10 +178,7 @@ pub(super) fn describe(
     let error = failed
         .and_then(last_error)
         .map(|error| format!("check | {error}"));
-    let new_lines = seen
-        .output
-        .list_new(usual_lines)
-        .quote_for_finding(&members);
+    let new_lines = output.quote_for_finding(&members);
     let rule = stage.promise.word;
     let fault = stage.fault;
     let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);

@@ -195,10 +195,14 @@ impl<'a> Runner<'a> {
         planned.extend(program.series.into_iter().skip(number - 1).step_by(parts));
     }
 
-    /// It prefers a series that can use the machines as they are.
+    /// It prefers a series that can use the machines as they are. If no copy has upgraded machines or works towards
+    /// them, it keeps the order of the queue, so that a short budget still covers the way back.
     fn take_series(&self, is_upgraded: bool) -> Option<Series> {
         let mut queue = self.queue.borrow_mut();
         let queue = queue.as_mut().filter(|queue| !queue.is_empty())?;
+        if !is_upgraded && self.busy.get() == 0 {
+            return Some(queue.remove(0));
+        }
         let fitting = queue
             .iter()
             .position(|series| series.begins_upgraded == is_upgraded);

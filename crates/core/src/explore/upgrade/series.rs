@@ -16,6 +16,9 @@ const BACKLOG_TIME: Duration = Duration::from_secs(2);
 /// The time in which clients take a replica back, before the next one restarts.
 const SETTLING_TIME: Duration = Duration::from_secs(2);
 const THOROUGH_SETTLING_TIME: Duration = Duration::from_secs(15);
+/// A stop can fall between two requests, so the replicas take turns until there have been so many.
+const STOPS: usize = 3;
+const THOROUGH_STOPS: usize = 6;
 const JOB_DELAY: Duration = Duration::from_secs(20);
 /// Each kill of a job comes so much later than the one before.
 const KILL_STEP: Duration = Duration::from_millis(25);
@@ -160,6 +163,7 @@ impl<'a> Planner<'a> {
             promise: &UPGRADES,
             event: format!("the upgrade from {}", self.upgrade.from),
             members: self.upgrade.changes.keys().cloned().collect(),
+            old_members: Vec::new(),
             moves: vec![Step::Upgrade(self.move_of(ALL))],
             traffic: Traffic::Lenient,
             checks: [Side::Old, Side::New],
@@ -220,9 +224,11 @@ impl<'a> Planner<'a> {
                 (has_standby || is_demanded) && self.is_chosen(member)
             });
             if !members.is_empty() {
+                let thorough =
+                    self.restart(&unit.name, &members, THOROUGH_STOPS, THOROUGH_SETTLING_TIME);
                 stages.push(Stage {
-                    substitutes: vec![self.restart(&unit.name, &members, THOROUGH_SETTLING_TIME)],
-                    ..self.restart(&unit.name, &members, SETTLING_TIME)
+                    substitutes: vec![thorough],
+                    ..self.restart(&unit.name, &members, STOPS, SETTLING_TIME)
                 });
             }
         }
@@ -243,8 +249,9 @@ impl<'a> Planner<'a> {
         is_named && settings.from.as_ref() != Some(member)
     }
 
-    fn restart(&self, service: &str, members: &[String], pause: Duration) -> Stage {
-        let turns = members.iter().map(|member| {
+    fn restart(&self, service: &str, members: &[String], stops: usize, pause: Duration) -> Stage {
+        let stopped = members.iter().cycle().take(stops.max(members.len()));
+        let turns = stopped.map(|member| {
             [
                 Step::Sleep(pause),
                 Step::Stop(member.clone()),
@@ -318,12 +325,19 @@ impl<'a> Planner<'a> {
         } else {
             Side::Old
         };
+        let moved = [list_members(done.iter().copied()), members.into()].concat();
+        let mut old_members = list_members(&self.units);
+        old_members.retain(|member| !moved.contains(member));
         Stage {
             fault: promises::MIXED,
             promise: &COEXISTS,
-            event: format!("an upgrade of only {target}"),
+            event: format!(
+                "an upgrade of {target} and not of {}",
+                old_members.join(", ")
+            ),
             target,
-            members: [list_members(done.iter().copied()), members.into()].concat(),
+            members: moved,
+            old_members,
             moves: vec![Step::Upgrade(self.move_of(&members.join(" ")))],
             checks: [side, side],
             is_mixed: true,

@@ -47,6 +47,8 @@ pub(super) struct Stage {
     pub event: String,
     /// The suites that have changed by its end.
     pub members: Vec<String>,
+    /// The suites that have yet to change at its end.
+    pub old_members: Vec<String>,
     pub moves: Vec<Step>,
     pub traffic: Traffic,
     /// The checks during the moves, and after them.
