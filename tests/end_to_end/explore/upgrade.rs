@@ -140,9 +140,10 @@ fn gc_with_an_age_removes_only_a_checkout_that_is_older() {
     require("sandbox");
     let config = "
 driver: {name: sandbox}
+provisioner: {name: shell, command: 'true'}
 platforms: [{name: linux}]
 suites: [{name: db}]
-multisuites: [{name: shop, release: first, steps: [create db]}]";
+multisuites: [{name: shop, release: first, steps: [converge db]}]";
     let project = Project::new().file("kitchen.yml", config);
     for arguments in [
         "init -q",
