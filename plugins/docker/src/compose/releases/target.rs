@@ -1,4 +1,4 @@
-//! What each call of an upgrade needs: the engine, the cluster, and the model of the release to which it moves.
+//! Connects to the engine and reads the Compose model of the target release, for `compare`, `stage` and `deploy`.
 
 use std::sync::Arc;
 
