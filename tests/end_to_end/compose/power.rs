@@ -172,6 +172,26 @@ services:
 
 #[test]
 #[ignore = "needs compose"]
+fn service_runs_again_after_a_stop_that_was_cut_short() {
+    require("compose");
+    let services = "
+services:
+  slow:
+    <<: *base
+    command: sh -c 'echo >> /starts; trap \"sleep 4; exit\" TERM; sleep 999 & wait'
+    stop_grace_period: 1m";
+    let project = with_steps(services, "wait all\n{step: stop slow, timeout: 2s}");
+    project
+        .kitchen("test --destroy=never")
+        .complains("stop slow");
+    project
+        .kitchen("exec slow -c 'echo starts: $(wc -l < /starts)'")
+        .succeeds()
+        .prints("starts: 2");
+}
+
+#[test]
+#[ignore = "needs compose"]
 fn shared_network_is_refused_before_the_run() {
     require("compose");
     let services = "services: {pod: *idle, side: {<<: *image, network_mode: 'service:pod'}}";

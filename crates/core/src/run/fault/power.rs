@@ -49,6 +49,7 @@ pub(super) async fn undo_power(
         let Some(member) = job.members.named(name) else {
             continue;
         };
+        switch::finish_shutdown(job, member, scope).boxed().await;
         let found = status(job, member, scope).await?;
         if found == Status::Absent && !recreation::needs_machine(member) {
             let message = format!("{name} is gone: nothing is left to mend");

@@ -1,5 +1,6 @@
 //! The calls to a driver that change the power of a machine.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use banquet_sdk::power_control::Shutdown;
@@ -77,6 +78,14 @@ impl Switch {
     }
 }
 
+/// Waits for a shutdown that its step has left, because a machine that is still on cannot be started.
+pub(super) async fn finish_shutdown(job: &Job<'_>, member: &Member, scope: &Scope) {
+    if member.is_shutting_down.load(Ordering::Relaxed) {
+        // If it fails again, the machine may still be on, which is all that the caller needs.
+        let _ = apply(job, member, Switch::ShutDown(None), scope).await;
+    }
+}
+
 /// Only [`Switch::ShutDown`] of a machine that was on returns a value.
 pub(in crate::run) async fn apply(
     job: &Job<'_>,
@@ -89,7 +98,14 @@ pub(in crate::run) async fn apply(
     if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
         job.services.addresses.release(&member.instance.suite);
     }
+    let is_shutdown = matches!(switch, Switch::ShutDown(_));
+    member
+        .is_shutting_down
+        .store(is_shutdown, Ordering::Relaxed);
     let switched = switch.call(&*driver, &cx, &mut state).await;
+    if switched.is_ok() {
+        member.is_shutting_down.store(false, Ordering::Relaxed);
+    }
     // A way to a machine that was off leads nowhere. One that is being made finds that out.
     if power != Power::Pause && power != Power::Resume {
         member.connection.forget_unless_opening();

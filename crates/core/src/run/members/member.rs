@@ -33,6 +33,8 @@ pub(crate) struct Member {
     pub lost_holder: Mutex<Option<Failure>>,
     /// Whether its driver is removing it. Its state still says that it lives.
     pub is_being_destroyed: AtomicBool,
+    /// Whether a shutdown has begun and not succeeded. An engine goes on with it after the step has ended.
+    pub is_shutting_down: AtomicBool,
     /// Notified when it is back after a start or a reboot.
     pub restarted: tokio::sync::Notify,
     pub connection: SharedConnection,
@@ -89,6 +91,7 @@ impl Member {
             missed_links: AtomicBool::new(false),
             lost_holder: Mutex::default(),
             is_being_destroyed: AtomicBool::new(false),
+            is_shutting_down: AtomicBool::new(false),
             restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
             has_idle_systemd: tokio::sync::OnceCell::new(),
