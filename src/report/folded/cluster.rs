@@ -154,10 +154,7 @@ impl Cluster {
         let mut shown = Vec::new();
         match &event.kind {
             EventKind::ActionStarted { action, .. } if place.step.is_empty() => {
-                let word = match action.word() {
-                    "gossip" | "late_gossip" => "create",
-                    word => word,
-                };
+                let word = action.progress_word();
                 if self.phase.as_ref().is_none_or(|phase| phase.word != word) {
                     shown = self.close();
                     self.is_cleaning &= word == "destroy";

@@ -83,6 +83,15 @@ impl ActionKind {
         self.form().word
     }
 
+    /// The word for it in a line of progress, where gossip is a part of `create`.
+    #[doc(hidden)]
+    pub fn progress_word(self) -> &'static str {
+        match self.word() {
+            "gossip" | "late_gossip" => "create",
+            word => word,
+        }
+    }
+
     /// The plugin that runs the user's own code for it.
     pub fn user_code(self) -> Option<Kind> {
         self.form().user_code()

@@ -299,10 +299,7 @@ impl<'a> Lab<'a> {
             EventKind::ActionStarted { action, place }
                 if place.step.is_empty() && trace.last_step == 0 =>
             {
-                activity.step = match action.word() {
-                    "gossip" | "late_gossip" => "create".into(),
-                    word => word.into(),
-                };
+                activity.step = action.progress_word().into();
             }
             EventKind::HeartbeatSampled { samples, .. } => {
                 activity.check_error = samples.last().and_then(|sample| sample.error.clone());
