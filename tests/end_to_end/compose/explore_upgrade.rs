@@ -67,12 +67,55 @@ fn project_with_worker() -> Project {
     project
 }
 
+/// The apps ask `store`, and leave the proxy's list before they stop. `last_words` then runs before their exit.
+/// A request takes only a small part of a check.
+fn project_with_store(last_words: &str, timeout: &str) -> Project {
+    let proxy = r#"#!/bin/sh
+app=$((RANDOM % 2 + 1))
+[ -e /data/up-app$app ] || app=$((3 - app))
+printf '\r\n'
+wget -qO- app$app/cgi-bin/page
+"#;
+    let start = format!(
+        "trap 'rm /data/up-$NAME; sleep 0.1; {last_words}; exit' TERM
+httpd -h /app && touch /data/up-$NAME
+sleep 999 & wait"
+    );
+    let request = format!("timeout {timeout} wget -qO /dev/null store/hostname");
+    let project = project();
+    for directory in ["old/", ""] {
+        let path = |name: &str| format!("{directory}{name}");
+        let services = project
+            .read(&path("compose.yaml"))
+            .replace("['./www:/www:ro']", "['./www:/www:ro', 'data:/data']")
+            .replace("stop_grace_period: 1s", "stop_grace_period: 5s")
+            .replace("app1: *app", "app1: {<<: *app, environment: [NAME=app1]}")
+            .replace(
+                "app2: *app",
+                "app2: {<<: *app, environment: [NAME=app2]}
+  store: {<<: *base, init: true, command: httpd -f -h /etc}",
+            );
+        project.write(&path("compose.yaml"), &services);
+        project.write(&path("www/cgi-bin/page"), proxy);
+        project.write(&path("app/start"), &start);
+        project.write(&path("app/cgi-bin/page"), &page(&request));
+    }
+    project
+}
+
+const DRAIN: &str = "sleep 0.5; while pidof wget; do sleep 0.1; done; sleep 0.2";
+
 fn explore(project: &Project, options: &str, code: i32) -> Value {
     let ran = project
         .kitchen(&format!("explore --format json {options}"))
         .exits(code);
     assert_nothing_is_left(project);
     serde_json::from_str(&ran.out).unwrap()
+}
+
+fn find_trial<'a>(results: &'a Value, fault: &str) -> &'a Value {
+    let mut experiments = results["experiments"].as_array().unwrap().iter();
+    experiments.find(|trial| trial["fault"] == fault).unwrap()
 }
 
 /// Returns the path of the reproducer.
@@ -98,6 +141,9 @@ fn sound_release_has_a_safe_order_and_a_way_back() {
             .any(|trial| trial["name"] == "waiting-jobs worker"),
         "{results}"
     );
+    // With one copy, a short budget must still cover the way back.
+    let position = |fault: &str| experiments.iter().position(|trial| trial["fault"] == fault);
+    assert!(position("rollback").unwrap() < position("mixed").unwrap());
     assert!(
         project
             .read("page.html")
@@ -177,6 +223,30 @@ fn request_that_only_a_later_stop_loses_is_found() {
 
 #[test]
 #[ignore = "needs compose, curl"]
+fn replica_that_exits_with_an_open_request_is_found_and_draining_mends_it() {
+    let project = project_with_store("true", "5");
+    let reproducer = assert_finding(&project, "drains", "redeploy");
+    assert!(project.read(&reproducer).contains("delay store > app1"));
+    let sound = project_with_store(DRAIN, "5");
+    project.write("app/start", &sound.read("app/start"));
+    let project = project.env("KITCHEN_YAML", &reproducer);
+    project.kitchen("test --gate").succeeds();
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn request_that_only_the_hold_fails_is_a_gap_and_not_a_finding() {
+    // The connection and the answer are both late, so only some requests exceed this timeout.
+    let project = project_with_store(DRAIN, "1");
+    let results = explore(&project, "", 0);
+    let gap = &results["not_covered"]["unsupported"]["redeploy app with an open request"];
+    assert!(gap.as_str().unwrap().contains("a short delay"), "{results}");
+    assert_eq!(find_trial(&results, "redeploy")["broken"], json!([]));
+    assert_eq!(results["unconfirmed"], json!([]));
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
 fn service_that_overtakes_a_slow_migration_is_found_and_depends_on_mends_it() {
     let project = project().script("app/cgi-bin/page", &page("grep -q b /schema-at-start"));
     let sound = project.read("compose.yaml");
@@ -202,15 +272,16 @@ fn migration_that_leaves_its_lock_is_found_and_waiting_jobs_are_not_blamed() {
     let job = "mkdir /data/lock || exit 9; sleep 1; echo a b >> /data/schema; rmdir /data/lock";
     let project = project_with_worker().file("app/migrate", job);
     let results = explore(&project, "", 10);
-    let experiments = results["experiments"].as_array().unwrap();
-    let broken_by = |fault: &str| {
-        let trial = experiments.iter().find(|trial| trial["fault"] == fault);
-        trial.unwrap()["broken"].clone()
-    };
-    assert_eq!(broken_by("interrupted-migration"), json!(["upgrades"]));
-    assert_eq!(broken_by("waiting-jobs"), json!([]));
-    assert_eq!(results["findings"].as_array().unwrap().len(), 1);
-    assert_eq!(results["not_covered"]["not_run"], json!([]));
+    let resumed = explore(&project, "--resume", 10);
+    for results in [&results, &resumed] {
+        let broken_by = |fault: &str| &find_trial(results, fault)["broken"];
+        assert_eq!(*broken_by("interrupted-migration"), json!(["upgrades"]));
+        assert_eq!(*broken_by("waiting-jobs"), json!([]));
+        assert_eq!(results["findings"].as_array().unwrap().len(), 1);
+        assert_eq!(results["not_covered"]["not_run"], json!([]));
+    }
+    // Only an experiment that has run again has a subject.
+    assert_eq!(find_trial(&resumed, "waiting-jobs")["subject"], Value::Null);
 }
 
 #[test]

@@ -36,3 +36,15 @@ pub(crate) fn is_quoted_in(message: &str, line: &str) -> bool {
     let text = line.split_once(" | ").map_or(line, |(_, text)| text);
     message.lines().any(|own| own.trim() == text.trim())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_whole_line_of_the_message_counts_as_quoted() {
+        let message = "migrate has exited:\n  KeyError: 'price'";
+        assert!(is_quoted_in(message, "migrate | KeyError: 'price'"));
+        assert!(!is_quoted_in(message, "migrate | KeyError"));
+    }
+}

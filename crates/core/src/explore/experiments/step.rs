@@ -37,6 +37,14 @@ pub(in crate::explore) enum Step {
         to: String,
         by: Duration,
     },
+    /// These steps begin under a delay, which ends with them or after `length`.
+    WithDelay {
+        from: String,
+        to: String,
+        by: Duration,
+        length: Duration,
+        steps: Vec<Self>,
+    },
     Heal,
     Upgrade(Move),
     Sleep(Duration),
@@ -141,6 +149,21 @@ impl Step {
             Self::Delay { from, to, by } => {
                 json!({"step": format!("delay {from} > {to}"), "by": seconds(*by)})
             }
+            Self::WithDelay {
+                from,
+                to,
+                by,
+                length,
+                steps,
+            } => json!({
+                "during": {
+                    "step": format!("delay {from} > {to}"),
+                    "by": seconds(*by),
+                    "for": seconds(*length),
+                    "accept_warnings": ["fault-not-met"],
+                },
+                "steps": write_steps(steps, dialect),
+            }),
             Self::Heal => json!("heal"),
             Self::Upgrade(keys) => keys.to_value(),
             Self::Sleep(length) => json!(format!("sleep {}", seconds(*length))),
@@ -226,16 +249,17 @@ fn traffic(length: Duration, interval: Option<Duration>, dialect: &Dialect<'_>) 
         .or_else(|| Step::Sleep(length).to_value(dialect))
 }
 
+fn write_steps(steps: &[Step], dialect: &Dialect<'_>) -> Vec<Value> {
+    let values = steps.iter().filter_map(|step| step.to_value(dialect));
+    values.collect()
+}
+
 fn during(probe: &Probe, steps: &[Step], dialect: &Dialect<'_>) -> Value {
-    let steps: Vec<Value> = steps
-        .iter()
-        .filter_map(|step| step.to_value(dialect))
-        .collect();
     let mut background = probe.to_value(dialect);
     if let Some(step) = &mut background {
         step["probe"]["throughout"] = true.into();
     }
-    json!({"during": background, "steps": steps})
+    json!({"during": background, "steps": write_steps(steps, dialect)})
 }
 
 fn under_traffic(steps: &[Step], dialect: &Dialect<'_>) -> Option<Value> {

@@ -1,8 +1,9 @@
 //! `--upgrade-from`: tests the move from an `old_release` to the working tree, in place of the faults.
 //!
 //! The `runner` begins with the plain upgrade, which shows what changes. From that, `order` finds the orders of a
-//! deployment, and `series` lists the other experiments. Each is a `stage` that tests one of the `promises`. The
-//! `judge` reads its run, a `confirmation` repeats a failure on new machines, and `conclusion` says how to deploy.
+//! deployment, and `series` lists the other experiments, such as a `restart` of the replicas. Each is a `stage` that
+//! tests one of the `promises`. The `judge` reads its run, a `confirmation` repeats a failure on new machines, and
+//! `conclusion` says how to deploy.
 
 pub(super) mod conclusion;
 mod confirmation;
@@ -10,6 +11,7 @@ mod judge;
 pub(super) mod old_release;
 mod order;
 pub(super) mod promises;
+mod restart;
 pub(super) mod runner;
 mod series;
 mod stage;

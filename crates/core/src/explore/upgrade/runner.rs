@@ -10,7 +10,7 @@ use super::judge::{find_doubt, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
 use super::promises::UPGRADE;
 use super::series::{Planner, Program, Series, is_enforced};
-use super::stage::{Author, Stage};
+use super::stage::{Author, Hold, Stage};
 use crate::event::{Cause, Failure};
 use crate::explore::baseline;
 use crate::explore::copies::Copies;
@@ -35,6 +35,12 @@ struct Runner<'a> {
     /// The number of copies that have a series, and may give it back.
     busy: Cell<usize>,
     changed: Notify,
+}
+
+enum Attempt {
+    Ran(Box<Observation>),
+    /// Why the cluster cannot have the steps.
+    Refused(String),
 }
 
 pub(in crate::explore) async fn explore<'a>(
@@ -100,7 +106,11 @@ impl<'a> Runner<'a> {
             let open = self.queue.borrow().as_ref().map(Vec::len);
             if let Some(series) = may_work.then(|| self.take_series(is_upgraded)).flatten() {
                 self.busy.set(self.busy.get() + 1);
-                let result = self.run_series(lab, series, is_upgraded).await;
+                let result = if series.is_combined() {
+                    self.run_combined(lab, &series, is_upgraded).await
+                } else {
+                    self.run_series(lab, series, is_upgraded).await
+                };
                 self.busy.set(self.busy.get() - 1);
                 self.changed.notify_waiters();
                 is_upgraded = result?;
@@ -213,37 +223,35 @@ impl<'a> Runner<'a> {
     async fn run_series(
         &self,
         lab: &Lab<'a>,
-        series: Series,
+        mut series: Series,
         is_upgraded: bool,
     ) -> Result<bool, Failure> {
-        let stages = &series.stages;
         // The number of stages that the machines have been through.
         let mut position = (is_upgraded && series.begins_upgraded).then_some(1);
         let mut repeated = HashSet::new();
         while let Some(index) = self.find_next(&series) {
-            let stage = &stages[index];
-            // An earlier run that this one resumes has tried them.
-            if stage.parts.iter().any(|part| self.has_result(part)) {
-                self.queue_parts(stage);
-                return Ok(is_upgraded);
-            }
-            if self.shared.started.elapsed() >= self.shared.stack.settings.budget() {
+            if self.is_over_budget() || (position.is_none() && !self.renew(lab, &series).await?) {
                 return Ok(false);
             }
-            if position.is_none() {
-                self.copies.renew(lab, &self.author.writer).await?;
+            let stage = &series.stages[index];
+            let earlier = &series.stages[..index];
+            let lead = &earlier[position.unwrap_or(0)..];
+            let attempt = self.run_stage(lab, lead, stage).await?;
+            if let Some(fallback) = self.find_fallback(lab, earlier, stage, &attempt).await? {
+                position = match attempt {
+                    Attempt::Ran(_) => Some(index),
+                    Attempt::Refused(_) => position.filter(|_| lab.works()),
+                };
+                series.stages[index] = fallback;
+                continue;
             }
-            if position.is_none() && lab.condition.get() != Condition::New {
-                self.queue.borrow_mut().get_or_insert_default().push(series);
-                return Ok(false);
-            }
-            let lead = &stages[position.unwrap_or(0)..index];
-            let seen = self.run_stage(lab, lead, stage).await?;
-            if !stage.parts.is_empty() {
-                return self.settle_parts(stage, seen);
-            }
-            let Some(seen) = seen else {
-                return Ok(false);
+            let seen = match attempt {
+                Attempt::Ran(seen) => seen,
+                Attempt::Refused(reason) => {
+                    self.dead_ends.borrow_mut().insert(stage.name());
+                    self.add_unsupported(stage.name(), reason);
+                    return Ok(false);
+                }
             };
             position = seen.trace.failure().is_none().then_some(index + 1);
             match find_doubt(&seen.trace) {
@@ -251,26 +259,116 @@ impl<'a> Runner<'a> {
                     self.shared
                         .note(format!("{} runs again: {doubt}", stage.name()));
                 }
-                _ => self.settle(lab, &stages[..index], stage, &seen).await?,
+                _ => self.settle(lab, earlier, stage, &seen).await?,
             }
         }
-        Ok(position == Some(stages.len()))
+        Ok(position == Some(series.stages.len()))
     }
 
-    /// Files a pass of `stage` for each of its parts, or else queues them. Returns whether it has passed.
-    fn settle_parts(&self, stage: &Stage, seen: Option<Observation>) -> Result<bool, Failure> {
-        let Some(seen) = seen.filter(|seen| seen.trace.failure().is_none()) else {
-            let name = stage.name();
-            self.shared
-                .note(format!("{name} has failed, so each of the two runs alone."));
-            self.queue_parts(stage);
-            return Ok(false);
-        };
-        for part in &stage.parts {
-            self.add_trial(&summarize(part, &seen));
+    fn is_over_budget(&self) -> bool {
+        self.shared.started.elapsed() >= self.shared.stack.settings.budget()
+    }
+
+    /// Returns whether `lab` has new machines. If not, `series` goes back to the queue.
+    async fn renew(&self, lab: &Lab<'a>, series: &Series) -> Result<bool, Failure> {
+        self.copies.renew(lab, &self.author.writer).await?;
+        let is_new = lab.condition.get() == Condition::New;
+        if !is_new {
+            let mut queue = self.queue.borrow_mut();
+            queue.get_or_insert_default().push(series.clone());
         }
-        self.shared.store()?;
-        Ok(true)
+        Ok(is_new)
+    }
+
+    /// The stage without its hold, if the hold is the reason why `attempt` has not passed.
+    /// If it has run, `lab` is then at the release with which `stage` begins.
+    async fn find_fallback(
+        &self,
+        lab: &Lab<'a>,
+        earlier: &[Stage],
+        stage: &Stage,
+        attempt: &Attempt,
+    ) -> Result<Option<Stage>, Failure> {
+        let Some(hold) = &stage.hold else {
+            return Ok(None);
+        };
+        let reason = match attempt {
+            Attempt::Refused(reason) => Some(reason.clone()),
+            Attempt::Ran(seen) if seen.trace.failed_phase() == Some(Phase::Fault) => {
+                self.run_control(lab, earlier, hold).await?
+            }
+            Attempt::Ran(_) => None,
+        };
+        let Some(reason) = reason else {
+            return Ok(None);
+        };
+        self.add_unsupported(format!("{} with an open request", stage.name()), reason);
+        Ok(Some(hold.fallback.clone()))
+    }
+
+    /// Why the cluster does not bear `hold`. It takes new machines, because a failure can leave damage.
+    async fn run_control(
+        &self,
+        lab: &Lab<'a>,
+        earlier: &[Stage],
+        hold: &Hold,
+    ) -> Result<Option<String>, Failure> {
+        let name = hold.fallback.name();
+        self.shared.note(format!(
+            "{name} has failed. Trying its delays without the stops."
+        ));
+        let lines = self.author.write_control(earlier, hold);
+        let seen = lab
+            .run_on_new_machines(&self.author.writer, &format!("control of {name}"), &lines)
+            .await?;
+        let failure = seen.trace.failure();
+        let own = failure.filter(|_| seen.trace.last_phase() == Phase::Control);
+        Ok(own.map(|failure| {
+            format!(
+                "a short delay of its servers fails by itself: {}",
+                failure.message
+            )
+        }))
+    }
+
+    fn add_unsupported(&self, name: String, reason: String) {
+        let gaps = &mut self.shared.results.borrow_mut().not_covered;
+        gaps.unsupported.insert(name, reason);
+    }
+
+    /// Runs a series whose only stage has parts. Files a pass for each of them, or else queues them.
+    /// Returns whether `lab` is at the new release afterwards.
+    async fn run_combined(
+        &self,
+        lab: &Lab<'a>,
+        series: &Series,
+        is_upgraded: bool,
+    ) -> Result<bool, Failure> {
+        let stage = &series.stages[0];
+        // An earlier run that this one resumes has tried them.
+        if stage.parts.iter().any(|part| self.has_result(part)) {
+            self.queue_parts(stage);
+            return Ok(is_upgraded);
+        }
+        if self.is_over_budget() || !self.renew(lab, series).await? {
+            return Ok(false);
+        }
+        match self.run_stage(lab, &[], stage).await? {
+            Attempt::Ran(seen) if seen.trace.failure().is_none() => {
+                for part in &stage.parts {
+                    self.add_trial(&summarize(part, &seen));
+                }
+                self.shared.store()?;
+                Ok(true)
+            }
+            _ => {
+                let name = stage.name();
+                self.shared
+                    .note(format!("{name} has failed, so each of the two runs alone."));
+                self.queue_parts(stage);
+                Ok(false)
+            }
+        }
     }
 
     fn queue_parts(&self, stage: &Stage) {
@@ -305,13 +403,12 @@ impl<'a> Runner<'a> {
                 .any(|finding| finding.fault == stage.fault && finding.shown_by.contains_key(&name))
     }
 
-    /// Returns `None` if the cluster cannot have its steps.
     async fn run_stage(
         &self,
         lab: &Lab<'_>,
         lead: &[Stage],
         stage: &Stage,
-    ) -> Result<Option<Observation>, Failure> {
+    ) -> Result<Attempt, Failure> {
         let writer = &self.author.writer;
         let name = stage.name();
         let is_plain = stage.fault == UPGRADE;
@@ -330,20 +427,15 @@ impl<'a> Runner<'a> {
                 .filter(|failure| failure.cause == Cause::Config)
             {
                 Some(failure) => failure.clone(),
-                None if is_plain => return self.learn(&seen).map(|()| Some(seen)),
-                None => return Ok(Some(seen)),
+                None if is_plain => return self.learn(&seen).map(|()| Attempt::Ran(seen.into())),
+                None => return Ok(Attempt::Ran(seen.into())),
             },
             Err(failure) => failure,
         };
         if is_plain || refusal.cause != Cause::Config {
             return Err(refusal);
         }
-        if stage.parts.is_empty() {
-            self.dead_ends.borrow_mut().insert(name.clone());
-            let gaps = &mut self.shared.results.borrow_mut().not_covered;
-            gaps.unsupported.insert(name, refusal.message);
-        }
-        Ok(None)
+        Ok(Attempt::Refused(refusal.message))
     }
 
     /// Files the result of `stage`, which has followed the `earlier` ones.

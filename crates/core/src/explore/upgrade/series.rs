@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::order::{Unit, list_orders, list_units};
 use super::promises::{self, COEXISTS, DRAINS, Promise, ROLLS_BACK, UPGRADES};
-use super::stage::{Side, Stage, Traffic};
+use super::restart::{Effort, QUICK, Restarts, THOROUGH};
+use super::stage::{Hold, Side, Stage, Traffic};
 use crate::explore::experiments::step::{Move, Step};
 use crate::explore::results::{Order, Service, ServiceMap, Upgrade};
 use crate::explore::stack::Stack;
@@ -13,12 +14,6 @@ use crate::explore::stack::Stack;
 const ALL: &str = "all";
 /// The time in which the check leaves jobs for consumers that are off.
 const BACKLOG_TIME: Duration = Duration::from_secs(2);
-/// The time in which clients take a replica back, before the next one restarts.
-const SETTLING_TIME: Duration = Duration::from_secs(2);
-const THOROUGH_SETTLING_TIME: Duration = Duration::from_secs(15);
-/// A stop can fall between two requests, so the replicas take turns until there have been so many.
-const STOPS: usize = 3;
-const THOROUGH_STOPS: usize = 6;
 const JOB_DELAY: Duration = Duration::from_secs(20);
 /// Each kill of a job comes so much later than the one before.
 const KILL_STEP: Duration = Duration::from_millis(25);
@@ -37,6 +32,10 @@ impl Series {
             stages: vec![stage],
             begins_upgraded: false,
         }
+    }
+
+    pub fn is_combined(&self) -> bool {
+        matches!(&self.stages[..], [only] if !only.parts.is_empty())
     }
 }
 
@@ -171,6 +170,7 @@ impl<'a> Planner<'a> {
             witnesses: Vec::new(),
             substitutes: Vec::new(),
             parts: Vec::new(),
+            hold: None,
         }
     }
 
@@ -224,12 +224,11 @@ impl<'a> Planner<'a> {
                 (has_standby || is_demanded) && self.is_chosen(member)
             });
             if !members.is_empty() {
-                let thorough =
-                    self.restart(&unit.name, &members, THOROUGH_STOPS, THOROUGH_SETTLING_TIME);
-                stages.push(Stage {
-                    substitutes: vec![thorough],
-                    ..self.restart(&unit.name, &members, STOPS, SETTLING_TIME)
-                });
+                let restarts = Restarts {
+                    replicas: &members,
+                    servers: &self.list_servers(&unit.name),
+                };
+                stages.push(self.restart(&unit.name, restarts));
             }
         }
         stages
@@ -249,24 +248,43 @@ impl<'a> Planner<'a> {
         is_named && settings.from.as_ref() != Some(member)
     }
 
-    fn restart(&self, service: &str, members: &[String], stops: usize, pause: Duration) -> Stage {
-        let stopped = members.iter().cycle().take(stops.max(members.len()));
-        let turns = stopped.map(|member| {
-            [
-                Step::Sleep(pause),
-                Step::Stop(member.clone()),
-                Step::StartAndWait(member.clone()),
-            ]
+    /// The members that `service` calls. A delay of a client would lose requests before they arrive.
+    fn list_servers(&self, service: &str) -> Vec<String> {
+        let is_client = |other: &str| self.map.servers_of(other).any(|name| name == service);
+        let names: Vec<&String> = self.map.servers_of(service).collect();
+        let services = self.map.services.iter();
+        let servers =
+            services.filter(|other| names.contains(&&other.name) && !is_client(&other.name));
+        servers.flat_map(|other| other.members.clone()).collect()
+    }
+
+    /// The stage of the search, with that of its confirmation.
+    fn restart(&self, service: &str, restarts: Restarts<'_>) -> Stage {
+        Stage {
+            substitutes: vec![self.restart_with(THOROUGH, service, restarts)],
+            ..self.restart_with(QUICK, service, restarts)
+        }
+    }
+
+    fn restart_with(&self, effort: Effort, service: &str, restarts: Restarts<'_>) -> Stage {
+        let plain = Restarts {
+            servers: &[],
+            ..restarts
+        };
+        let hold = (!restarts.servers.is_empty()).then(|| Hold {
+            controls: restarts.list_controls(),
+            fallback: self.restart(service, plain),
         });
         Stage {
             fault: promises::REDEPLOY,
             target: service.into(),
             promise: &DRAINS,
             event: format!("a polite restart of the new {service}, one member at a time"),
-            members: members.into(),
-            moves: turns.flatten().skip(1).collect(),
+            members: restarts.replicas.into(),
+            moves: restarts.list_moves(effort),
             traffic: Traffic::Strict,
             checks: [Side::New, Side::New],
+            hold: hold.map(Box::new),
             ..self.whole_move()
         }
     }
@@ -407,9 +425,11 @@ impl<'a> Planner<'a> {
             (interruption, waiting) => return interruption.or(waiting),
         };
         // The queues must fill before the migration, which can break the old producers.
-        let mut moves = waiting.moves.clone();
-        let upgrade_begins = moves.len() - self.safe_upgrade().moves.len();
-        moves.insert(upgrade_begins, interruption.moves[0].clone());
+        let mut moves = fill_queues(&waiting.members);
+        moves.push(interrupt_jobs(
+            self.move_of(&interruption.members.join(" ")),
+        ));
+        moves.extend(self.safe_upgrade().moves);
         Some(Stage {
             target: format!("{} with {}", interruption.target, waiting.name()),
             moves,
@@ -426,11 +446,11 @@ impl<'a> Planner<'a> {
         if jobs.is_empty() {
             return None;
         }
-        let interrupted = Move {
-            interruption: Some(KILL_STEP),
-            ..self.move_of(&list_members(jobs.iter().copied()).join(" "))
-        };
-        let moves = [interrupted, self.move_of(ALL)].map(Step::Upgrade).into();
+        let members = list_members(jobs.iter().copied());
+        let moves = vec![
+            interrupt_jobs(self.move_of(&members.join(" "))),
+            Step::Upgrade(self.move_of(ALL)),
+        ];
         Some(self.disturbed(
             promises::INTERRUPTED_MIGRATION,
             &jobs,
@@ -450,10 +470,7 @@ impl<'a> Planner<'a> {
         if consumers.is_empty() || self.stack.check.is_none() {
             return None;
         }
-        let mut moves = vec![
-            Step::Stop(list_members(consumers.iter().copied()).join(" ")),
-            Step::Traffic(BACKLOG_TIME),
-        ];
+        let mut moves = fill_queues(&list_members(consumers.iter().copied()));
         moves.extend(self.safe_upgrade().moves);
         Some(self.disturbed(
             promises::WAITING_JOBS,
@@ -462,6 +479,17 @@ impl<'a> Planner<'a> {
             moves,
         ))
     }
+}
+
+fn fill_queues(consumers: &[String]) -> Vec<Step> {
+    vec![Step::Stop(consumers.join(" ")), Step::Traffic(BACKLOG_TIME)]
+}
+
+fn interrupt_jobs(plain: Move) -> Step {
+    Step::Upgrade(Move {
+        interruption: Some(KILL_STEP),
+        ..plain
+    })
 }
 
 fn list_members<'a>(units: impl IntoIterator<Item = &'a Unit>) -> Vec<String> {

@@ -61,6 +61,17 @@ pub(super) struct Stage {
     pub substitutes: Vec<Self>,
     /// The experiments that it combines, to save a start of the cluster. They run apart unless it passes.
     pub parts: Vec<Self>,
+    /// Set if its moves hold requests in a member.
+    pub hold: Option<Box<Hold>>,
+}
+
+/// Keeps a failure that only a delay causes from counting as a finding.
+#[derive(Clone, Debug)]
+pub(super) struct Hold {
+    /// The delays without the moves. No run of the check may fail meanwhile.
+    pub controls: Vec<Step>,
+    /// The stage without the delays, for a cluster that cannot have or bear them.
+    pub fallback: Stage,
 }
 
 impl Stage {
@@ -120,23 +131,11 @@ impl<'a> Author<'a> {
 
     /// The `earlier` stages only lead to `stage`. A reproducer asks twice as often, so that it does not pass by luck.
     pub fn write(&self, earlier: &[Stage], stage: &Stage, is_reproducer: bool) -> Vec<Line> {
-        let mut lines = Vec::new();
-        for step in earlier {
-            let mut own = self.write_moves(step, Traffic::Absent);
-            own.push(self.write_recovery(step, self.count_runs(3), None));
-            lines.extend(own.into_iter().map(|line| Line {
-                round: EARLIER_ROUND,
-                ..line
-            }));
-        }
+        let mut lines = self.write_lead(earlier);
         let factor = if is_reproducer { 2 } else { 1 };
         let mut own = Vec::new();
         if stage.traffic == Traffic::Strict || (stage.is_mixed && stage.checks[0] == Side::New) {
-            let probe = Probe {
-                within: Some(self.window),
-                ..self.probe(Side::New, self.count_runs(3))
-            };
-            own.push(Line::new(Phase::Health, "", Step::Probe(probe)));
+            own.push(self.write_health());
         }
         own.extend(self.write_moves(stage, stage.traffic));
         if stage.is_mixed {
@@ -156,6 +155,35 @@ impl<'a> Author<'a> {
             round: OWN_ROUND,
             ..line
         }));
+        lines
+    }
+
+    fn write_lead(&self, stages: &[Stage]) -> Vec<Line> {
+        let mut lines = Vec::new();
+        for stage in stages {
+            let mut own = self.write_moves(stage, Traffic::Absent);
+            own.push(self.write_recovery(stage, self.count_runs(3), None));
+            lines.extend(own.into_iter().map(|line| Line {
+                round: EARLIER_ROUND,
+                ..line
+            }));
+        }
+        lines
+    }
+
+    fn write_health(&self) -> Line {
+        let probe = Probe {
+            within: Some(self.window),
+            ..self.probe(Side::New, self.count_runs(3))
+        };
+        Line::new(Phase::Health, "", Step::Probe(probe))
+    }
+
+    /// Shows whether the check bears the delays of `hold`.
+    pub fn write_control(&self, earlier: &[Stage], hold: &Hold) -> Vec<Line> {
+        let control = Step::During(self.probe(Side::New, 1), hold.controls.clone());
+        let mut lines = self.write_lead(earlier);
+        lines.extend([self.write_health(), Line::new(Phase::Control, "", control)]);
         lines
     }
 
