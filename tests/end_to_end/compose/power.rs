@@ -192,6 +192,25 @@ services:
 
 #[test]
 #[ignore = "needs compose"]
+fn network_fault_also_ends_for_a_service_that_is_shutting_down() {
+    require("compose");
+    let services = "
+services:
+  peer: *idle
+  slow:
+    <<: *base
+    command: sh -c 'trap \"until ping -c 1 -W 1 peer; do sleep 0.1; done; exit\" TERM; sleep 999 & wait'
+    stop_grace_period: 20s";
+    let steps = "
+wait all
+{during: {step: delay peer > slow, by: 5s, for: 3s}, steps: [{step: stop slow, graceful: true}]}
+start slow
+{step: exec slow, command: ping -c 1 -W 2 peer}";
+    with_steps(services, steps).kitchen("test").succeeds();
+}
+
+#[test]
+#[ignore = "needs compose"]
 fn shared_network_is_refused_before_the_run() {
     require("compose");
     let services = "services: {pod: *idle, side: {<<: *image, network_mode: 'service:pod'}}";

@@ -324,6 +324,18 @@ pub(super) async fn set_links(
                 || matches!(driver.relay(&cx, &state, RelayPlace::Machine).await, Ok(Some(_))));
         if !reached {
             member.missed_links.store(true, Ordering::Relaxed);
+            // It still serves requests, but its network can end at any moment.
+            if member.is_shutting_down.load(Ordering::Relaxed) && driver.as_link_control().is_some()
+            {
+                let _ = links::set_with_rules(
+                    &*driver,
+                    &cx,
+                    &mut state,
+                    &rules.links,
+                    &rules.peer_rules,
+                )
+                .await;
+            }
             return Ok(());
         }
     }

@@ -94,14 +94,14 @@ pub(in crate::run) async fn apply(
     scope: &Scope,
 ) -> Result<Option<Shutdown>, Failure> {
     let (driver, power) = (job.driver_of(member)?, switch.power());
-    let (mut state, cx) = driver_context(job, member, scope).await?;
-    if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
-        job.services.addresses.release(&member.instance.suite);
-    }
     let is_shutdown = matches!(switch, Switch::ShutDown(_));
     member
         .is_shutting_down
         .store(is_shutdown, Ordering::Relaxed);
+    let (mut state, cx) = driver_context(job, member, scope).await?;
+    if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
+        job.services.addresses.release(&member.instance.suite);
+    }
     let switched = switch.call(&*driver, &cx, &mut state).await;
     if switched.is_ok() {
         member.is_shutting_down.store(false, Ordering::Relaxed);
