@@ -103,7 +103,7 @@ mod tests {
 
     /// The stopped replicas in their order. A held one has a `*`.
     fn list_stops(replicas: &[&str], servers: &[String], effort: Effort) -> String {
-        let replicas: Vec<String> = replicas.iter().map(|name| name.to_string()).collect();
+        let replicas: Vec<String> = replicas.iter().map(ToString::to_string).collect();
         let restarts = Restarts {
             replicas: &replicas,
             servers,
