@@ -226,7 +226,11 @@ fn request_that_only_a_later_stop_loses_is_found() {
 fn replica_that_exits_with_an_open_request_is_found_and_draining_mends_it() {
     let project = project_with_store("true", "5");
     let reproducer = assert_finding(&project, "drains", "redeploy");
-    assert!(project.read(&reproducer).contains("delay store > app1"));
+    let steps = project.read(&reproducer);
+    assert!(
+        steps.contains("\n    - {during: {step: delay store > app1"),
+        "{steps}"
+    );
     let sound = project_with_store(DRAIN, "5");
     project.write("app/start", &sound.read("app/start"));
     let project = project.env("KITCHEN_YAML", &reproducer);

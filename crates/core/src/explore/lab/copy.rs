@@ -320,6 +320,7 @@ impl<'a> Lab<'a> {
 impl Observation {
     fn add_event(&mut self, event: &EventKind) {
         self.trace.add_event(event);
+        self.output.enter_round(self.trace.last_round());
         if let EventKind::HeartbeatSampled { samples, .. } = event
             && self.trace.last_phase() >= Phase::Recovery
         {

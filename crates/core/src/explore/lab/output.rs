@@ -40,6 +40,9 @@ pub(in crate::explore) struct Lines(BTreeMap<String, IndexMap<String, String>>);
 pub(in crate::explore) struct Output {
     pub before_fault: Lines,
     pub since_fault: Lines,
+    /// The part of `since_fault` that belongs to `round`.
+    of_round: Lines,
+    round: usize,
     /// The last line of each of the last runs of the check that failed.
     errors: VecDeque<String>,
 }
@@ -50,18 +53,20 @@ impl Output {
             return;
         }
         let has_fault_begun = phase >= Phase::Fault || !self.since_fault.0.is_empty();
-        let part = if has_fault_begun {
-            &mut self.since_fault
-        } else {
-            &mut self.before_fault
-        };
-        let lines = part.0.entry(suite.into()).or_default();
         let text = escapes::shown(text);
-        let shape = shape(&text);
-        if lines.shift_remove(&shape).is_none() && lines.len() == KEPT_LINES {
-            lines.shift_remove_index(0);
+        if has_fault_begun {
+            self.of_round.add(suite, text.clone());
+            self.since_fault.add(suite, text);
+        } else {
+            self.before_fault.add(suite, text);
         }
-        lines.insert(shape, text);
+    }
+
+    pub fn enter_round(&mut self, round: usize) {
+        if round != self.round {
+            self.round = round;
+            self.of_round = Lines::default();
+        }
     }
 
     pub fn add_error(&mut self, text: &str) {
@@ -77,8 +82,16 @@ impl Output {
 
     /// The lines since the fault that were printed neither before it nor in the `usual` runs.
     pub fn list_new(&self, usual: &Shapes) -> Lines {
+        self.select_new(&self.since_fault, usual)
+    }
+
+    pub fn list_new_of_last_round(&self, usual: &Shapes) -> Lines {
+        self.select_new(&self.of_round, usual)
+    }
+
+    fn select_new(&self, all: &Lines, usual: &Shapes) -> Lines {
         let earlier: Shapes = self.before_fault.shapes().cloned().collect();
-        let mut new = Lines(self.since_fault.0.clone());
+        let mut new = Lines(all.0.clone());
         for lines in new.0.values_mut() {
             lines.retain(|shape, _| !usual.contains(shape) && !earlier.contains(shape));
         }
@@ -87,6 +100,15 @@ impl Output {
 }
 
 impl Lines {
+    fn add(&mut self, suite: &str, text: String) {
+        let lines = self.0.entry(suite.into()).or_default();
+        let shape = shape(&text);
+        if lines.shift_remove(&shape).is_none() && lines.len() == KEPT_LINES {
+            lines.shift_remove_index(0);
+        }
+        lines.insert(shape, text);
+    }
+
     pub fn shapes(&self) -> impl Iterator<Item = &String> {
         self.0.values().flat_map(IndexMap::keys)
     }
@@ -181,6 +203,17 @@ mod tests {
         let usual = Shapes::from([shape("GET /health")]);
         let quoted = output.list_new(&usual).quote(&[]);
         assert_eq!(quoted, ["db | 10:00:03 shutting down"]);
+    }
+
+    #[test]
+    fn last_round_lacks_the_lines_that_only_an_earlier_one_has() {
+        let mut output = Output::default();
+        output.add_line("web", Phase::Fault, "drained");
+        output.add_line("web", Phase::Fault, "listening");
+        output.enter_round(1);
+        output.add_line("web", Phase::Fault, "listening");
+        let quoted = output.list_new_of_last_round(&Shapes::new()).quote(&[]);
+        assert_eq!(quoted, ["web | listening"]);
     }
 
     #[test]

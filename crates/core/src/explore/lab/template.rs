@@ -208,7 +208,7 @@ impl Template {
         text += &self.render_head(true);
         for (line, step) in steps {
             text += &comment("  ", &line.comment);
-            text += &format!("  - {}\n", step_to_yaml(step, &quote_command));
+            text += &step_to_lines(step, &quote_command);
         }
         self.write(path, &text)
     }
@@ -242,6 +242,22 @@ fn list_commands<'a>(value: &'a Value, commands: &mut Vec<&'a str>) {
 
 /// Writes the value of a key `command`.
 type QuoteCommand<'a> = &'a dyn Fn(&str) -> String;
+
+/// A block `during` with several steps gets a line for each.
+fn step_to_lines(step: &Value, quote_command: QuoteCommand<'_>) -> String {
+    let background = &step["during"];
+    match step["steps"].as_array() {
+        Some(steps) if steps.len() > 1 && !background.is_null() => {
+            let head = to_yaml_with(background, quote_command);
+            let mut lines = vec![format!("  - during: {head}"), "    steps:".into()];
+            for inner in steps {
+                lines.push(format!("    - {}", step_to_yaml(inner, quote_command)));
+            }
+            lines.join("\n") + "\n"
+        }
+        _ => format!("  - {}\n", step_to_yaml(step, quote_command)),
+    }
+}
 
 /// A step with one key needs no braces.
 fn step_to_yaml(step: &Value, quote_command: QuoteCommand<'_>) -> String {

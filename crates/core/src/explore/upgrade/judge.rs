@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::wording::time;
 
+use super::restart::HOLD_TIME;
 use super::stage::{Author, OWN_ROUND, Stage, Traffic};
 use crate::explore::experiments::script::Phase;
 use crate::explore::findings::describe::name_reproducer;
@@ -18,6 +19,7 @@ use crate::timeline::{Observed, count_messages};
 /// Starting members can make the check so many times as slow.
 const LOAD_FACTOR: u64 = 4;
 const LEAST_HANG_MICROS: u64 = 1_000_000;
+const HOLD_HINT: &str = "Before some stops, a short delay kept a request open in the replica. A plain stop may lose none.";
 
 /// The changes of each suite that has any. `None` if the upgrade did not get so far.
 pub(super) fn read_changes(trace: &Trace) -> Option<BTreeMap<String, Vec<String>>> {
@@ -111,9 +113,12 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
             None => during.recovered_at,
         };
         let failed = first_failure.map(|first| end.unwrap_or(after.began).saturating_sub(first));
-        failed
-            .unwrap_or(0)
-            .max(measure_hang(during.slowest, after.slowest))
+        let held = stage
+            .hold
+            .as_ref()
+            .map_or(0, |_| HOLD_TIME.as_micros() as u64);
+        let hang = measure_hang(during.slowest.saturating_sub(held), after.slowest);
+        failed.unwrap_or(0).max(hang)
     });
     let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
     let is_broken = !has_passed && doubt.is_none();
@@ -148,9 +153,12 @@ pub(super) fn describe(
 ) -> Finding {
     let trace = &seen.trace;
     let crashed = list_crashed(trace).into_iter().map(|(member, _)| member);
-    let output = seen.output.list_new(usual_lines);
     let mut members: BTreeSet<String> = stage.members.iter().cloned().chain(crashed).collect();
-    let troubled = output.list_troubled().into_iter();
+    let troubled = seen
+        .output
+        .list_new(usual_lines)
+        .list_troubled()
+        .into_iter();
     members.extend(troubled.filter(|member| stage.old_members.contains(member)));
     let members: Vec<String> = members.into_iter().collect();
     let failed = trace
@@ -178,7 +186,8 @@ pub(super) fn describe(
     let error = failed
         .and_then(last_error)
         .map(|error| format!("check | {error}"));
-    let new_lines = output.quote_for_finding(&members);
+    let own_output = seen.output.list_new_of_last_round(usual_lines);
+    let new_lines = own_output.quote_for_finding(&members);
     let rule = stage.promise.word;
     let fault = stage.fault;
     let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);
@@ -189,7 +198,7 @@ pub(super) fn describe(
         reproducer: name_reproducer(rule, &stage.name()),
         confirmed: false,
         message,
-        hint: String::new(),
+        hint: stage.hold.as_ref().map_or("", |_| HOLD_HINT).into(),
         logs: error.into_iter().chain(new_lines).collect(),
         accept: format!("{{rule: {rule}, member: {member}, fault: {fault}}}"),
         shown_by: [(stage.name(), fault.into())].into(),

@@ -315,7 +315,7 @@ impl<'a> Runner<'a> {
     ) -> Result<Option<String>, Failure> {
         let name = hold.fallback.name();
         self.shared.note(format!(
-            "{name} has failed. Trying its delays without the stops."
+            "{name} has failed. It delays requests to keep them open, so new machines now get those delays alone."
         ));
         let lines = self.author.write_control(earlier, hold);
         let seen = lab

@@ -224,6 +224,9 @@ impl<'a> Author<'a> {
             .map(|step| Line::new(Phase::Fault, "", step))
             .collect();
         lines[0].comment = format!("Next: {}.{remark}", stage.event);
+        if stage.hold.is_some() {
+            lines[0].comment += "\nA `delay` keeps a request open in the replica. A long `sleep` lets a proxy take the replica back.";
+        }
         lines
     }
 
