@@ -77,7 +77,7 @@ printf '\r\n'
 wget -qO- app$app/cgi-bin/page
 "#;
     let start = format!(
-        "trap 'rm /data/up-$NAME; sleep 0.1; {last_words}; exit' TERM
+        "trap 'rm /data/up-$NAME; {last_words}; exit' TERM
 httpd -h /app && touch /data/up-$NAME
 sleep 999 & wait"
     );
@@ -103,7 +103,7 @@ sleep 999 & wait"
     project
 }
 
-const DRAIN: &str = "sleep 0.5; while pidof wget; do sleep 0.1; done; sleep 0.2";
+const DRAIN: &str = "sleep 1; while pidof wget; do sleep 0.1; done; sleep 0.2";
 
 fn explore(project: &Project, options: &str, code: i32) -> Value {
     let ran = project
@@ -213,11 +213,20 @@ fn replica_that_fails_requests_while_it_stops_is_found() {
 fn request_that_only_a_later_stop_loses_is_found() {
     let start = START.replace(
         "trap exit",
-        "trap 'mkdir /stopped || { touch /closed; sleep 0.9; rm /closed; }; exit'",
+        "trap 'mkdir /stopped || { touch /closed; sleep 3; rm /closed; }; exit'",
     );
     let project = project()
         .file("app/start", &start)
         .script("app/cgi-bin/page", &page("test ! -e /closed"));
+    // The proxy chooses by chance, so the one stop that fails must last for many requests.
+    let services = project.read("compose.yaml");
+    project.write(
+        "compose.yaml",
+        &services.replace(
+            "command: sh /app/start,",
+            "command: sh /app/start, stop_grace_period: 5s,",
+        ),
+    );
     assert_finding(&project, "drains", "redeploy");
 }
 

@@ -11,9 +11,10 @@ use crate::explore::experiments::step::Step;
 /// Below one second, which is a common timeout for a call to a database.
 const ANSWER_DELAY: Duration = Duration::from_millis(800);
 /// The time in which a request can reach the slow replica, before its stop.
-const HOLD_LEAD: Duration = Duration::from_secs(1);
-/// Below two seconds, which is a common timeout for a whole request.
-pub(super) const HOLD_TIME: Duration = Duration::from_millis(1500);
+const HOLD_LEAD: Duration = Duration::from_millis(800);
+/// Below two seconds, which is a common timeout for a whole request. On a busy machine, the signal of the stop
+/// needs most of the time after the lead.
+pub(super) const HOLD_TIME: Duration = Duration::from_millis(1800);
 /// A hold may exceed a timeout only if the request comes early in it, so there are many more than held stops.
 const CONTROLS: usize = 12;
 /// A single stop can fall between two requests.
