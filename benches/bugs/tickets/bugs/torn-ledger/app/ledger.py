@@ -1,0 +1,21 @@
+"""The file that holds all charges, by their idempotency keys."""
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+PATH = Path("/var/lib/payments/ledger.json")
+
+
+def load() -> dict[str, Any]:
+    try:
+        return dict(json.loads(PATH.read_text()))
+    except FileNotFoundError:
+        return {}
+
+
+def save(charges: dict[str, Any]) -> None:
+    with PATH.open("w") as file:
+        file.write(json.dumps(charges))
+        file.flush()
+        os.fsync(file.fileno())
