@@ -20,6 +20,9 @@ pub mod processes;
 pub mod response;
 #[cfg(target_os = "linux")]
 mod system;
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod tap;
 
 /// The program for the processor of this build. Empty if the build could not make it.
 pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));

@@ -16,15 +16,24 @@ mod program;
 mod response;
 #[cfg(target_os = "linux")]
 mod system;
+#[cfg(target_os = "linux")]
+mod tap;
 
 fn main() -> std::io::Result<()> {
     #[cfg(target_os = "linux")]
     return match &Vec::from_iter(std::env::args())[..] {
         [_, mode, container] if mode == "processes" => processes::serve(container),
         [_, mode, chain] if mode == "hold" => program::hold(chain),
+        [_, mode] if mode == "tap" => tap::serve(
+            std::io::stdin(),
+            std::io::stdout(),
+            holder::wait_until_disconnected,
+        ),
         [_, mode, transfers @ ..] if mode == "copy" => copier::serve(transfers),
         [_, mode, paths @ ..] if mode == "describe" => copier::describe(paths),
         [_, mode, directory] if mode == "clear" => copier::clear(directory),
+        [_, mode, directory, name] if mode == "fill" => copier::fill(directory, name),
+        [_, mode, directory, name] if mode == "free" => copier::free(directory, name),
         [_, mode, root, names @ ..] if mode == "digest" => copier::digest(root, names),
         [_, mode, from, to, names @ ..] if mode == "replace" => copier::replace(from, to, names),
         _ => program::serve(),

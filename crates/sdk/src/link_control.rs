@@ -6,7 +6,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Context, Delay, Error, Links, Result, State, async_trait};
+use crate::{Context, Delay, Error, Links, PortStream, Result, State, async_trait};
 
 /// An Ethernet address.
 pub type Mac = [u8; 6];
@@ -35,6 +35,23 @@ pub trait LinkControl: Send + Sync {
     /// packets has ended.
     async fn check_rules(&self, _cx: &Context, _state: &State) -> Result<()> {
         Ok(())
+    }
+
+    /// Whether [`LinkControl::start_tap`] works.
+    #[doc(hidden)]
+    fn has_taps(&self) -> bool {
+        false
+    }
+
+    /// Starts the tap of banquet-helper in the machine's network, and returns its input and output. `None` if the
+    /// machine is off, or has no network of its own.
+    #[doc(hidden)]
+    async fn start_tap(
+        &self,
+        _cx: &Context,
+        _state: &State,
+    ) -> Result<Option<Box<dyn PortStream>>> {
+        Ok(None)
     }
 }
 

@@ -100,7 +100,7 @@ pub struct DeployOptions {
     pub waits: bool,
     /// The jobs start when the members that do not wait for them are healthy, or else after this time.
     pub job_delay: Option<Duration>,
-    /// Each job is killed after this time, then after twice that, and so on, until it ends by itself. Unless the
+    /// Each job is killed after this time, then after twice that, and so on, and then at each reply. Unless the
     /// call `waits`, a job that has not succeeded by then stays off.
     pub interruption: Option<Duration>,
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::project_copy::ProjectCopy;
 use crate::releases::Releases;
-use crate::{Changes, Context, Result, Section, State, async_trait};
+use crate::{Changes, Context, Error, Result, Section, State, async_trait};
 
 /// Key of the state: the suite whose network stack the member uses, if it has none of its own.
 pub const NETWORK_OWNER: &str = "network_owner";
@@ -122,4 +122,22 @@ pub trait Services: Send + Sync {
 
     /// As [`Services::variables`], but those that [`Services::update`] would now give to the services.
     async fn variables_after_update(&self, cx: &Context) -> Result<Value>;
+
+    /// Fails unless the service has a volume that can be filled without harm to a disk. It must not contact a machine.
+    #[doc(hidden)]
+    fn require_fillable_volumes(&self, _cx: &Context) -> Result<()> {
+        Err(Error::unsupported("this driver cannot fill volumes"))
+    }
+
+    /// Fills these volumes with a file called `file`, or removes that file. The service may be off.
+    #[doc(hidden)]
+    async fn set_volumes_full(
+        &self,
+        cx: &Context,
+        _state: &State,
+        _file: &str,
+        _is_full: bool,
+    ) -> Result<()> {
+        self.require_fillable_volumes(cx)
+    }
 }

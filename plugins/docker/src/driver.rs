@@ -9,8 +9,8 @@ use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
-    LocalPath, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Result, Section, Snapshots,
-    State, Status,
+    LocalPath, Orphan, Peers, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, Section,
+    Snapshots, State, Status,
 };
 use banquet_sdk_tools::links::holders;
 use serde_json::{Map, Value};
@@ -497,6 +497,20 @@ impl LinkControl for Docker {
             .look_up_stack(&engine, &cx.identity, id)
             .await?;
         links::set(cx, state, &member, &settings, (wanted, rules)).await
+    }
+
+    fn has_taps(&self) -> bool {
+        true
+    }
+
+    async fn start_tap(&self, cx: &Context, state: &State) -> Result<Option<Box<dyn PortStream>>> {
+        let engine = self.connect(cx, state).await?;
+        match find::noted(&engine, cx, state).await? {
+            Some(found) => {
+                links::start_tap(&engine, &self.shared.reach.helpers, &cx.identity, &found).await
+            }
+            None => Ok(None),
+        }
     }
 
     async fn check_rules(&self, cx: &Context, state: &State) -> Result<()> {

@@ -115,6 +115,8 @@ pub enum Request {
         target: Target,
         chain: String,
     },
+    /// Run a tap in the network of this init, until the socket closes.
+    Tap(Target),
     /// Connect to a TCP port and hand over the connection.
     Dial {
         /// The instance's init.

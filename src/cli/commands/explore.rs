@@ -37,6 +37,7 @@ pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
   kitchen explore --check ./smoke --fail-on damage --concurrency=auto
+  kitchen explore --write ./order --read ./list-orders     finds lost and doubled work
   kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
   kitchen explore --url http://localhost:8080/orders
   kitchen explore web-debian-12                        with its own steps and verifiers
@@ -57,6 +58,13 @@ pub struct Explore {
     /// Check the cluster by requesting URL with curl; an error status or a new redirect fails
     #[arg(long, conflicts_with = "check")]
     url: Option<String>,
+    /// COMMAND does one piece of work, and exits with 0 if that was acknowledged; it gets a new id in KITCHEN_ID,
+    /// and as its last argument unless it names that variable
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    write: Option<String>,
+    /// COMMAND prints the id of each effect of --write on a line; repeat it for effects that must agree
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    read: Vec<String>,
     /// Run these commands on MEMBER, which then gets no faults
     #[arg(long, value_name = "MEMBER")]
     from: Option<String>,
@@ -291,6 +299,10 @@ fn override_settings(settings: &mut Settings, args: Explore) {
     if !args.upgrade_from.is_empty() {
         settings.upgrade_from = args.upgrade_from;
     }
+    if !args.read.is_empty() {
+        settings.read = args.read;
+    }
+    settings.write = args.write.or(settings.write.take());
     settings.upgrade_command = args.upgrade_command.or(settings.upgrade_command.take());
     settings.concurrency = args.concurrency.or(settings.concurrency);
     let fail_on = args.fail_on.map(|word| match word {

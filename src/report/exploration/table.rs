@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, list_faults};
+use banquet_core::explore::{
+    Exploration, Finding, ServiceMap, Severity, Trial, list_faults, needs_work,
+};
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
 
@@ -18,7 +20,14 @@ pub struct Table<'a> {
 /// The tables of members and of links. A cell has the brief experiment, unless only a variation broke a rule.
 pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
     let tables = [("member", false), ("link", true)].map(|(corner, of_links)| {
-        let faults = list_faults(of_links);
+        let mut faults = list_faults(of_links);
+        faults.retain(|fault| {
+            !needs_work(fault)
+                || results
+                    .experiments
+                    .iter()
+                    .any(|trial| trial.fault == *fault)
+        });
         let mut trials: Vec<&Trial> = results.experiments.iter().collect();
         trials.retain(|trial| faults.contains(&&*trial.fault));
         let cell = |target: &str, fault: &str| {
@@ -62,6 +71,7 @@ pub fn describe_cell(results: &Exploration, trial: &Trial) -> String {
         Some(rule) if shown_by(&results.findings, trial).is_some() => rule.to_uppercase(),
         Some(rule) => format!("({rule})"),
         None if trial.undecided.is_some() => "?".into(),
+        None if trial.points.is_some() => "ok".into(),
         None if !trial.noticed && (trial.outage.is_some() || trial.recovery.is_none()) => {
             "ok".into()
         }
@@ -84,6 +94,7 @@ pub fn describe_trial(trial: &Trial) -> String {
     }
     match (trial.outage, trial.recovery) {
         _ if !trial.broken.is_empty() => format!("breaks {rules}"),
+        _ if let Some(points) = trial.points => format!("ok at {}", count_of(points, "message")),
         (Some(_), _) if !trial.noticed => "ok".into(),
         (Some(outage), Some(recovery)) => {
             format!("outage {outage:.1}s, recovery {recovery:.1}s")
@@ -147,6 +158,9 @@ pub fn list_gaps(results: &Exploration) -> Vec<String> {
             .filter(|it| it.undecided.is_some())
             .map(|it| format!("{}: {}", it.name, describe_trial(it))),
     );
+    for (name, reasons) in &gaps.messages {
+        lines.push(format!("{name}: {}.", list(reasons)));
+    }
     if !gaps.not_run.is_empty() {
         let names = Vec::from_iter(gaps.not_run.iter().map(|it| format!("`{it}`")));
         lines.push(format!(
@@ -220,4 +234,18 @@ pub fn headline(results: &Exploration) -> String {
 pub fn list(names: &[String]) -> String {
     let (listed, others) = names.split_at(names.len().min(MAX_LISTED));
     listed.join(", ") + &and_more(others.len())
+}
+
+/// The ids of a finding, each with what happened to it.
+pub fn describe_work(finding: &Finding) -> Vec<String> {
+    let mut lines: Vec<String> = finding
+        .work
+        .iter()
+        .take(MAX_LISTED)
+        .map(ToString::to_string)
+        .collect();
+    if finding.work.len() > MAX_LISTED {
+        lines.push("The JSON results have more of the ids.".into());
+    }
+    lines
 }

@@ -1,6 +1,7 @@
 //! An exploration on the terminal.
 
 use banquet_core::explore::{Exploration, Finding, Severity, Update};
+use banquet_core::timeline::sequence::Diagram;
 use banquet_core::verdict::duration;
 
 use super::table::{self, Table};
@@ -141,7 +142,10 @@ pub fn report(results: &Exploration, program: &str) -> String {
 }
 
 pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
-    let mut lines = Vec::new();
+    let mut lines = table::describe_work(finding);
+    if let Some(sweep) = &finding.sweep {
+        lines.extend(Diagram::new(&sweep.messages, sweep.culprit).to_lines());
+    }
     // The lines of a cluster that only waits say nothing.
     if finding.severity() == Severity::Damage {
         lines.extend(finding.logs.iter().map(|line| format!("  {line}")));

@@ -14,7 +14,7 @@ use maud::{DOCTYPE, Markup, html};
 use super::beats::Plots;
 use super::markup::{Clock, Text, result_class, section, took};
 use super::observations::{Observations, Tracks};
-use super::{document, timeline, traffic};
+use super::{document, sequence, timeline, traffic};
 use crate::report::exploration::table::{self, Table};
 use crate::report::exploration::{delays, deployment};
 use crate::report::replay::Replay;
@@ -51,6 +51,9 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                         None => (section("table", "Members and faults", page.tables())),
                     }
                     (section("map", "Map", page.map()))
+                    @if !results.request.is_empty() {
+                        (section("request", "One piece of work", sequence::draw(&results.request, None)))
+                    }
                     (section("gaps", "Not covered", bullets(table::list_gaps(results))))
                     (section("experiments", "All experiments", page.experiments()))
                     @for (index, subject) in page.verdict.subjects.iter().enumerate() {
@@ -120,6 +123,8 @@ impl Page<'_> {
             article.failure.minor[is_minor] {
                 h3 { (Text(&finding.message)) }
                 p.where { (kind) span.cause { (Text(&finding.rule)) ", " (table::describe_severity(finding)) } " " (Text(&finding.hint)) }
+                @if !finding.work.is_empty() { (bullets(table::describe_work(finding))) }
+                @if let Some(sweep) = &finding.sweep { (sequence::draw(&sweep.messages, sweep.culprit)) }
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
                 p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }

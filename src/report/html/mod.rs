@@ -11,6 +11,7 @@ mod log;
 pub(crate) mod markup;
 pub(crate) mod observations;
 mod rate;
+mod sequence;
 mod steps;
 mod timeline;
 mod traffic;

@@ -81,6 +81,8 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     restart: Either(&[Word("keep"), Word("until-healthy")]), default "until-healthy";
     /// With `direct`, a wait runs the health check itself, and does not wait for the engine's `interval`.
     health: Either(&[Word("direct"), Word("engine")]), default "engine";
+    /// With `memory`, each named volume of the project holds 512 MiB in memory, so that `fill-volumes` can fill it.
+    volumes: Either(&[Word("memory"), Word("disk")]), default "disk";
 };
 
 const BASED_ON: &[Key] = keys! {
@@ -106,16 +108,20 @@ const BASED_ON: &[Key] = keys! {
 /// A git ref, a directory or `NAME=VALUE`, or a list of these.
 pub(crate) const RELEASE: Type = Type::Either(&[Type::Text, Type::List(&Type::Text)]);
 
-const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
+pub(crate) const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
 
 const EXPLORE: &[Key] = keys! {
     /// A command that runs once on new machines, for example to store data.
     prepare: Text;
     /// A command that exits with 0 if the cluster works. It runs hundreds of times.
-    check: Text, default "the `verify` steps";
+    check: Text, default "`write` and `read`, or else the `verify` steps";
     /// In place of `check`: a URL that must answer with a status below 400. A redirect fails, unless the new cluster redirects too.
     url: Text;
-    /// The member that runs `prepare` and the check.
+    /// A command that does one piece of work for the id that it gets, and exits with 0 if that was acknowledged.
+    write: Text;
+    /// A command that prints the id of each effect of `write` on a line, or a list of such commands.
+    read: NAMES;
+    /// The member that runs all these commands.
     from: Text, default "the workstation";
     /// Tests the upgrade from this release, in place of the faults: a git ref, a directory, or `NAME=VALUE`.
     upgrade_from: RELEASE;
@@ -155,6 +161,12 @@ const EXPLORE: &[Key] = keys! {
         fails_over: LIMIT_OR_OFF, default "10s";
         /// Whether members must end without SIGKILL.
         stops: Flag, default "true";
+        /// Time for which acknowledged work may be missing once no backlog shrinks.
+        keeps: LIMIT_OR_OFF, default "30s";
+        /// Time in which a second effect can still appear or be undone.
+        once: LIMIT_OR_OFF, default "1s";
+        /// Time for which several `read` commands may differ.
+        agrees: LIMIT_OR_OFF, default "that of `keeps`";
         /// Whether the new release must work after an upgrade.
         upgrades: Flag, default "true";
         /// Whether old and new members must work together.

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::experiments::script::Phase;
 use super::experiments::writer::{PORT_WAIT, Writer};
+use super::findings::contract::refuse_commands;
 use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab, Observation};
 use super::lab::output::{Shapes, WORKSTATION};
 use super::rules::list_crashed;
@@ -24,6 +25,9 @@ const LENGTH: Duration = Duration::from_secs(3);
 const SLOW_CHECK: Duration = Duration::from_secs(3);
 /// The time for which the check must pass on new machines, if it has passed too early once.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
+
+/// The writes that show whether `--write` and `--read` keep their contract.
+const FIRST_WRITES: usize = 5;
 
 pub(super) struct Baseline<'a> {
     pub writer: Writer<'a>,
@@ -108,7 +112,10 @@ async fn start_cluster(
     lab: &Lab<'_>,
     writer: &mut Writer<'_>,
 ) -> Result<Vec<Observation>, Failure> {
-    let setup = writer.setup();
+    let mut setup = writer.setup();
+    // As the check, the two commands would only fail until the end of `start_timeout`.
+    let position = setup.len() - usize::from(writer.stack.is_checked_by_work());
+    setup.insert(position, writer.work_control(FIRST_WRITES));
     let (wait, rest) = setup.split_at(usize::from(writer.wait_for_first_start().is_some()));
     if wait.is_empty() {
         let seen = lab
@@ -268,6 +275,11 @@ fn explain_failure(
 ) -> Option<Failure> {
     let trace = &seen.trace;
     let failure = trace.failure()?;
+    if let Some(problem) = trace.work_problem()
+        && list_crashed(trace).is_empty()
+    {
+        return Some(refuse_commands(problem));
+    }
     let settings = &writer.stack.settings;
     let first = [WORKSTATION.to_owned()];
     let runs = [seen].into_iter().chain(earlier.iter().rev());
@@ -282,7 +294,11 @@ fn explain_failure(
         Some(checks) if has_passed_before || checks.failures < checks.runs => (
             "the check is flaky without any fault: it has passed, and then failed",
             failure.message.clone(),
-            "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.".into(),
+            if writer.stack.is_checked_by_work() {
+                "Each `--write` must succeed, and `--read` must print all ids, and not only the first page.".into()
+            } else {
+                "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.".into()
+            },
         ),
         Some(_) => ("the check always fails, even without a fault", failure.message.clone(), advise_on_first_check(writer)),
         None if trace.last_phase() == Phase::Health

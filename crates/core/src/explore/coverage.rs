@@ -43,6 +43,13 @@ impl Exploration {
         self.delays.extend(other.delays);
         self.experiments.extend(other.experiments);
         self.not_covered.not_run.extend(other.not_covered.not_run);
+        self.not_covered.messages.extend(other.not_covered.messages);
+        self.not_covered
+            .unreached
+            .extend(other.not_covered.unreached);
+        if self.request.is_empty() {
+            self.request = other.request;
+        }
         self.not_covered
             .unsupported
             .extend(other.not_covered.unsupported);

@@ -13,15 +13,18 @@ use super::experiments::schedule::Schedule;
 use super::experiments::script::Phase;
 use super::experiments::writer::Writer;
 use super::findings::confirmation::confirm;
+use super::findings::contract::rule_out_page;
 use super::findings::judge::{Symptom, find_symptoms, summarize};
 use super::findings::register::{Register, Suspicion};
 use super::hash::hash;
-use super::lab::copy::{Condition, Lab, Observation};
+use super::lab::copy::{Condition, Lab, Observation, needs_own_machines};
 use super::results::Severity;
 use super::rules::rule::Purpose;
+use super::scenarios;
 use super::shared::{Shared, Update};
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
+use crate::timeline::work::ProblemKind;
 
 /// After so many experiments in a row without a result, more would be in vain.
 const MAX_UNDECIDED: usize = 3;
@@ -181,7 +184,9 @@ impl<'a> Explorer<'a> {
             }
             Job::Confirm(suspicion) => confirm(&self.register, lab, &suspicion).await,
             // Another copy can begin the experiment meanwhile.
-            Job::Try(_) if !lab.works() => self.copies.renew(lab, &self.writer).await,
+            Job::Try(experiment) if !lab.works() && !self.starts_own_machines(lab, &experiment) => {
+                self.copies.renew(lab, &self.writer).await
+            }
             Job::Try(experiment) => {
                 self.taken.borrow_mut().insert(experiment.name());
                 let result = self.try_experiment(lab, &experiment).await;
@@ -189,6 +194,10 @@ impl<'a> Explorer<'a> {
                 result
             }
         }
+    }
+
+    fn starts_own_machines(&self, lab: &Lab<'_>, experiment: &Experiment) -> bool {
+        !self.copies.is_untried(lab) && needs_own_machines(&self.writer.experiment(experiment))
     }
 
     async fn try_experiment(&self, lab: &Lab<'_>, experiment: &Experiment) -> Result<(), Failure> {
@@ -209,9 +218,15 @@ impl<'a> Explorer<'a> {
             self.add_unsupported(name, failure);
             return Ok(());
         }
-        if seen.trace.failed_phase() == Some(Phase::Health) {
+        if seen.trace.has_work_problem(ProblemKind::NotReached) {
+            self.add_unreached(experiment, &seen);
+            lab.condition.set(Condition::Used);
+            return Ok(());
+        }
+        if seen.trace.failed_phase() == Some(Phase::Health) && seen.trace.work_problem().is_none() {
             self.blame_last_experiment(lab).await?;
         }
+        rule_out_page(self.shared, lab, &self.writer, &seen.trace).await?;
         if let Some(doubt) = seen.trace.find_doubt()
             && self.repeated.borrow_mut().insert(name.clone())
         {
@@ -262,6 +277,29 @@ impl<'a> Explorer<'a> {
         gaps.unsupported.insert(name, failure.message.clone());
     }
 
+    /// If the link has no message at all, the other sweeps of it would be in vain too.
+    fn add_unreached(&self, experiment: &Experiment, seen: &Observation) {
+        let first_gap = seen.trace.sweep().and_then(|sweep| sweep.gaps.first());
+        let reason = first_gap.map_or(
+            "no such message of the work was seen on this link",
+            String::as_str,
+        );
+        let gaps = &mut self.shared.results.borrow_mut().not_covered;
+        gaps.messages.insert(experiment.name(), vec![reason.into()]);
+        gaps.unreached.insert(experiment.name());
+        if experiment.scenario.fault == scenarios::SWEEP_CUT.fault {
+            for scenario in scenarios::ALL.iter().filter(|scenario| scenario.is_sweep()) {
+                gaps.unreached.insert(
+                    Experiment {
+                        scenario,
+                        ..experiment.clone()
+                    }
+                    .name(),
+                );
+            }
+        }
+    }
+
     fn add_trial(&self, experiment: &Experiment, seen: &Observation, symptoms: &[Symptom]) {
         let trial = summarize(experiment, &seen.subject, &seen.trace, symptoms);
         let mut topology = self.topology.borrow_mut();
@@ -284,7 +322,11 @@ impl<'a> Explorer<'a> {
             done,
             total,
         });
-        self.shared.results.borrow_mut().experiments.push(trial);
+        let mut results = self.shared.results.borrow_mut();
+        if let Some(sweep) = seen.trace.sweep() {
+            results.add_sweep(&trial.name, sweep);
+        }
+        results.experiments.push(trial);
     }
 
     fn update_map(&self) {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::{Cause, Failure};
 use crate::matrix::WeakPass;
 use crate::state::Format;
+use crate::timeline::work::{Message, Piece, Sweep};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Exploration {
@@ -36,6 +37,9 @@ pub struct Exploration {
     /// Set for `--upgrade-from`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrade: Option<Upgrade>,
+    /// The messages of one piece of work, if a sweep has run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub request: Vec<Message>,
     pub not_covered: NotCovered,
     pub warnings: Vec<WeakPass>,
     /// Why it ended early, or failed a gate.
@@ -82,6 +86,12 @@ pub struct Finding {
     /// Why its confirmation could not run.
     #[serde(default)]
     pub doubt: Option<String>,
+    /// The first of the pieces of work that are damaged.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub work: Vec<Piece>,
+    /// Set if a fault at one message has caused it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sweep: Option<Sweep>,
     #[serde(default)]
     pub(super) evidence: Evidence,
 }
@@ -148,6 +158,9 @@ pub struct Trial {
     pub restarted: bool,
     /// Whether the last check during the fault passed.
     pub survived: Option<bool>,
+    /// For a sweep: the number of its faults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub points: Option<usize>,
     pub seconds: f64,
 }
 
@@ -194,6 +207,12 @@ pub struct NotCovered {
     pub finished_jobs: Vec<String>,
     /// Members whose traffic is unknown.
     pub not_measured: Vec<String>,
+    /// What each sweep has left out, by experiment.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub messages: BTreeMap<String, Vec<String>>,
+    /// The sweeps that can reach no message.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unreached: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -242,6 +261,17 @@ impl Exploration {
         Ok(Some(serde_json::from_slice(&json)?))
     }
 
+    pub(super) fn add_sweep(&mut self, experiment: &str, sweep: &Sweep) {
+        if self.request.is_empty() {
+            self.request.clone_from(&sweep.messages);
+        }
+        if !sweep.gaps.is_empty() {
+            self.not_covered
+                .messages
+                .insert(experiment.into(), sweep.gaps.clone());
+        }
+    }
+
     /// Names stay, because they identify members and files.
     pub(super) fn mask(&mut self, secrets: &banquet_sdk_tools::Secrets) {
         let findings = self
@@ -273,6 +303,12 @@ impl Exploration {
             cause if cause == Some(Cause::Interrupted) || self.findings.is_empty() => cause,
             _ => Some(Cause::Verify),
         }
+    }
+}
+
+impl NotCovered {
+    pub(super) fn is_possible(&self, experiment: &str) -> bool {
+        !self.unsupported.contains_key(experiment) && !self.unreached.contains(experiment)
     }
 }
 

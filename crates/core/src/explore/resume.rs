@@ -25,7 +25,7 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
             Ok(Some(last)) if last.settings == settings => last,
             Ok(Some(_)) => {
                 return Err(refuse(
-                    "the last exploration had another cluster, `--prepare`, check, old release, `--partition` or other rules".into(),
+                    "the last exploration had another cluster, `--prepare`, check, `--write`, `--read`, old release, `--partition` or other rules".into(),
                 ));
             }
             Ok(None) => return Err(refuse("there is no exploration to resume".into())),
@@ -72,6 +72,11 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
         format!("({name}, {limit:?})")
     };
     let rules: Vec<String> = rules.iter().map(describe_rule).collect();
+    let work = stack
+        .work
+        .as_ref()
+        .map(|keys| format!(" {keys}"))
+        .unwrap_or_default();
     let upgrade = match &settings.upgrade_from[..] {
         [] => String::new(),
         words => format!(
@@ -80,7 +85,7 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
         ),
     };
     format!(
-        "({:?}, {:?}, {:?}, [{}], {:?}, {:?}, {part:?}){upgrade}",
+        "({:?}, {:?}, {:?}, [{}], {:?}, {:?}, {part:?}){upgrade}{work}",
         stack.cluster.name,
         stack.check,
         settings.prepare,

@@ -37,6 +37,7 @@ pub async fn explore(
         ending: options.stop.soon.child_token(),
         has_private_ports: false.into(),
         last_report: Instant::now().into(),
+        read_sizes: Vec::new().into(),
     };
     let budget = time(stack.settings.budget());
     report(Update::Phase(format!(

@@ -32,6 +32,8 @@ pub struct Settings {
     pub prepare: Option<String>,
     pub check: Option<String>,
     pub url: Option<String>,
+    pub write: Option<String>,
+    pub read: Vec<String>,
     pub from: Option<String>,
     pub upgrade_from: Vec<String>,
     pub upgrade_command: Option<String>,
@@ -89,6 +91,8 @@ impl Settings {
             prepare: fields.command("prepare"),
             check: fields.command("check"),
             url: fields.text("url"),
+            write: fields.command("write"),
+            read: fields.texts("read").unwrap_or_default(),
             from: fields.text("from"),
             check_timeout: fields.span("check_timeout"),
             budget: fields.span("budget"),
@@ -129,6 +133,7 @@ impl Settings {
 
     pub(super) fn limit(&self, rule: &Rule) -> Duration {
         self.written_limit(rule)
+            .or_else(|| self.written_limit(rule.inherits_limit_of?))
             .or(rule.default_limit)
             .unwrap_or_default()
     }

@@ -42,6 +42,14 @@ pub enum Update<'a> {
     Found(&'a Finding),
 }
 
+/// The lines that one `--read` has printed.
+#[derive(Clone, Copy)]
+pub(super) struct ReadSize {
+    /// On new machines.
+    pub first: usize,
+    pub most: usize,
+}
+
 pub(super) struct Shared<'a> {
     pub stack: &'a Stack,
     pub options: &'a Options,
@@ -55,9 +63,24 @@ pub(super) struct Shared<'a> {
     pub has_private_ports: Cell<bool>,
     /// When the results were last stored, or a long run was last named.
     pub last_report: Cell<Instant>,
+    /// For each `--read`.
+    pub read_sizes: RefCell<Vec<ReadSize>>,
 }
 
 impl Shared<'_> {
+    pub fn add_read_sizes(&self, lines: &[usize]) {
+        let mut sizes = self.read_sizes.borrow_mut();
+        for (index, &count) in lines.iter().enumerate() {
+            match sizes.get_mut(index) {
+                Some(size) => size.most = size.most.max(count),
+                None => sizes.push(ReadSize {
+                    first: count,
+                    most: count,
+                }),
+            }
+        }
+    }
+
     pub fn note(&self, text: impl Into<String>) {
         (self.report)(Update::Note(text.into()));
     }

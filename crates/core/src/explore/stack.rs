@@ -10,12 +10,13 @@ use banquet_sdk_tools::{os, tool};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::experiments::step::write_release;
+use super::experiments::step::write_one_or_list;
 use super::lab::template::{Template, UNFINISHED_FILE};
 use super::results::Finding;
 use super::settings::{Concurrency, Settings};
 use super::upgrade::old_release::OldRelease;
 use crate::config::{self, Problem, Problems, Report};
+use crate::matrix::steps::names::stem;
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{self, Command, Plan};
 use crate::{Session, SessionOptions};
@@ -30,6 +31,8 @@ pub struct Stack {
     pub(super) check: Option<Value>,
     /// For a URL: the same check, which a redirect fails.
     pub(super) strict_check: Option<Value>,
+    /// The keys that name the commands `write` and `read`.
+    pub(super) work: Option<Value>,
     /// The members whose verifier is the check, although the setup does not run it.
     pub(super) added_verifies: Vec<String>,
     /// Set if it starts at an old release.
@@ -51,6 +54,12 @@ impl Stack {
         chosen: Option<&Cluster>,
         settings: Settings,
     ) -> Result<Self, config::Error> {
+        if settings.write.is_some() == settings.read.is_empty() {
+            let help = "Give both, as in `--write ./order --read ./list-orders`.";
+            return Err(Problem::error("`write` and `read` need each other")
+                .help(help)
+                .into());
+        }
         let root = options.configuration.root.clone();
         let mut template = match project.zip(chosen) {
             Some((project, cluster)) => Template::based_on(options, project, cluster),
@@ -97,6 +106,7 @@ impl Stack {
             report: session.configuration().report.clone(),
             check: None,
             strict_check: None,
+            work: None,
             added_verifies: Vec::new(),
             settings,
             template: template.clone(),
@@ -107,6 +117,7 @@ impl Stack {
         };
         // A file without steps has one that does nothing.
         stack.template.inherited = stack.cluster.steps.len() - 1;
+        stack.work = stack.describe_work();
         stack.choose_check(chosen)?;
         Ok(stack)
     }
@@ -123,7 +134,23 @@ impl Stack {
     /// The value of `release` for a command of the user. An absolute path means the same file in all releases.
     pub(super) fn release_of(&self, command: &str) -> Option<Value> {
         let is_own = self.settings.from.is_none() && self.portable(command) == command;
-        (self.release.is_some() && is_own).then(|| write_release(&self.template.release))
+        (self.release.is_some() && is_own).then(|| write_one_or_list(&self.template.release))
+    }
+
+    /// One writer spans an upgrade, so the commands are always those of the working tree.
+    fn describe_work(&self) -> Option<Value> {
+        let write = self.portable(self.settings.write.as_ref()?);
+        let reads: Vec<String> = self
+            .settings
+            .read
+            .iter()
+            .map(|command| self.portable(command))
+            .collect();
+        Some(json!({"write": write, "read": write_one_or_list(&reads), "from": self.settings.from}))
+    }
+
+    pub(super) fn is_checked_by_work(&self) -> bool {
+        self.work.is_some() && self.check == self.work
     }
 
     /// `whole` is the cluster with all of its own steps.
@@ -145,6 +172,10 @@ impl Stack {
                 keys["release"] = release;
             }
             self.check = Some(keys);
+            return Ok(());
+        }
+        if self.work.is_some() {
+            self.check.clone_from(&self.work);
             return Ok(());
         }
         let has_verifies = !self
@@ -346,16 +377,6 @@ fn without_generated_places(mut error: config::Error) -> config::Error {
             .retain(|(place, _)| !place.source.path.ends_with(UNFINISHED_FILE));
     }
     error
-}
-
-/// `web` of `web2`, `web-2` and `web_b`.
-pub(super) fn stem(suite: &str) -> &str {
-    match suite.rsplit_once(['-', '_']) {
-        Some((stem, letter)) if letter.len() == 1 => stem,
-        _ => suite
-            .trim_end_matches(|it: char| it.is_ascii_digit())
-            .trim_end_matches(['-', '_']),
-    }
 }
 
 fn outline_of(cluster: &Cluster, root: &Path) -> Option<Outline> {

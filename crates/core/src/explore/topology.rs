@@ -8,9 +8,9 @@ use banquet_sdk::monitor::{Ending, Protocol};
 use super::experiments::script::Phase;
 use super::lab::trace::Trace;
 use super::results::{Edge, Service, ServiceMap};
-use super::stack::{Stack, stem};
+use super::stack::Stack;
 use crate::matrix::Instance;
-use crate::matrix::steps::names::meant;
+use crate::matrix::steps::names::{meant, stem};
 use crate::timeline::members::Change;
 use crate::timeline::{Graph, Observed, count_messages, list_links};
 

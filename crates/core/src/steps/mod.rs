@@ -8,3 +8,4 @@ pub(crate) mod lifecycle;
 pub(crate) mod table;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod work;

@@ -10,6 +10,7 @@ use super::traffic::{
     FaultClass, FaultProperties, FaultTotal, FlowTotal, LocalTest, TrafficPeriod,
 };
 use super::units::UnitEnd;
+use super::work::WorkReport;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Entry {
@@ -37,6 +38,7 @@ pub enum Observed {
     },
     Availability(Box<Availability>),
     Repetitions(Box<Repetitions>),
+    Work(Box<WorkReport>),
     /// The operations by which the check of a workload shows its failure.
     NamedOperations {
         operations: Vec<NamedOperation>,

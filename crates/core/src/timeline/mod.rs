@@ -8,9 +8,11 @@ mod graph;
 pub mod members;
 pub(crate) mod outline;
 mod reader;
+pub mod sequence;
 mod service;
 pub mod traffic;
 pub(crate) mod units;
+pub mod work;
 
 pub use entry::{Entry, Observed};
 pub use file::FILE_NAME;

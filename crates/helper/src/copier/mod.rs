@@ -1,10 +1,11 @@
 //! Makes, describes and removes the copies for the private mounts of a Compose cluster.
 //!
 //! `tree` copies the files, and `file_sharing` handles sources that a laptop shares with its engine. `code`
-//! moves a copy to another release.
+//! moves a copy to another release, and `filler` fills a volume.
 
 mod code;
 mod file_sharing;
+mod filler;
 mod tree;
 
 use std::collections::HashSet;
@@ -15,6 +16,7 @@ use std::path::{Path, PathBuf};
 
 pub use self::code::{digest, replace};
 use self::file_sharing::{RootFiles, Traits};
+pub use self::filler::{fill, free};
 use self::tree::{Copier, Reporter, if_exists};
 use crate::copy_protocol::{Report, SINGLE_FILE, Shape, Sharing, Transfer};
 use crate::system;

@@ -7,11 +7,11 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, UdpSocket};
 
 use crate::system::{open_raw, set_option};
 
-const AF_INET: i32 = 2;
-const AF_INET6: i32 = 10;
+pub const AF_INET: i32 = 2;
+pub const AF_INET6: i32 = 10;
 const IPPROTO_IP: i32 = 0;
 const IPPROTO_IPV6: i32 = 41;
-const IPPROTO_RAW: i32 = 255;
+pub const IPPROTO_RAW: i32 = 255;
 const IP_MULTICAST_IF: i32 = 32;
 const IPV6_MULTICAST_IF: i32 = 17;
 

@@ -6,10 +6,10 @@
 //!
 //! Docker runs it in a helper container, and the sandbox in a helper process.
 
-mod injector;
+pub(crate) mod injector;
 mod lifetime;
-mod netlink;
-mod queue;
+pub(crate) mod netlink;
+pub(crate) mod queue;
 mod schedule;
 mod settings;
 

@@ -76,10 +76,25 @@ pub struct Queue {
 impl Queue {
     /// With `needs_copies`, the kernel splits offloaded packets and computes their checksums, which is slower.
     pub fn bind(number: u16, needs_copies: bool) -> io::Result<Self> {
-        let sockets = (0..LANES).map(|lane| bind_lane(number, lane, needs_copies));
+        // The kernel tells a packet's length only if it copies at least one byte.
+        let (range, flags) = if needs_copies {
+            (0xffff, 0)
+        } else {
+            (1, FLAG_GSO)
+        };
+        let sockets = (0..LANES).map(|lane| bind_lane(number, lane, range, flags));
         Ok(Self {
             number,
             sockets: sockets.collect::<io::Result<_>>()?,
+            last_ids: Default::default(),
+        })
+    }
+
+    /// Copies the first `range` bytes of each packet. Packets for which the lane has no room pass unseen.
+    pub fn bind_one_lane(number: u16, range: u32) -> io::Result<Self> {
+        Ok(Self {
+            number,
+            sockets: vec![bind_lane(number, 0, range, FLAG_GSO)?],
             last_ids: Default::default(),
         })
     }
@@ -131,7 +146,7 @@ impl Queue {
 
     /// Accepts the packets that have no verdict yet, also the unread ones.
     pub fn accept_remaining(&self) -> io::Result<()> {
-        for (lane, last_id) in self.last_ids.iter().enumerate() {
+        for (lane, last_id) in self.last_ids[..self.sockets.len()].iter().enumerate() {
             // Ids wrap around, so there is no largest one.
             let future_id = last_id.load(Ordering::Relaxed).wrapping_add(1 << 30);
             self.send_verdict(MSG_VERDICT_BATCH, lane, future_id, Verdict::Accept, 0)?;
@@ -161,7 +176,7 @@ fn encode_header(queue: u16, lane: usize) -> [u8; MESSAGE_HEADER] {
     u32::from(queue.wrapping_add(lane as u16 * LANE_DISTANCE)).to_be_bytes()
 }
 
-fn bind_lane(queue: u16, lane: usize, needs_copies: bool) -> io::Result<UnixDatagram> {
+fn bind_lane(queue: u16, lane: usize, range: u32, mut flags: u32) -> io::Result<UnixDatagram> {
     // Unlike that of `netlink::open`, this socket stays full until it is empty, which keeps a burst in order.
     let socket: UnixDatagram = open_raw(AF_NETLINK, NETFILTER)?;
     let size = if lane == 0 {
@@ -172,12 +187,7 @@ fn bind_lane(queue: u16, lane: usize, needs_copies: bool) -> io::Result<UnixData
     // Only a real root may exceed the system's limit.
     set_option(&socket, SOL_SOCKET, SO_RCVBUFFORCE, &[size])
         .or_else(|_| set_option(&socket, SOL_SOCKET, SO_RCVBUF, &[size]))?;
-    // The kernel tells a packet's length only if it copies at least one byte.
-    let (range, mut flags) = if needs_copies {
-        (0xffff_u32, 0)
-    } else {
-        (1, FLAG_GSO)
-    };
+
     if lane + 1 < LANES {
         flags |= FLAG_FAIL_OPEN;
     }

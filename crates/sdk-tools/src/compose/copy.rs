@@ -22,4 +22,7 @@ pub struct CopyOptions {
     /// Whether a wait runs the health check itself, as `health: direct` asks.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub checks_health_directly: bool,
+    /// Whether the project's own volumes are small and in memory, as `volumes: memory` asks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_memory_volumes: bool,
 }

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::host_access::{find_engine_sockets, find_host_names};
 use super::model::entries;
 use super::ports::{Port, read_ports};
-use super::storage::{Storage, has_writable_mount, read_writable_storage};
+use super::storage::{Storage, has_plain_volume, has_writable_mount, read_writable_storage};
 
 /// Docker's default of `interval` and `timeout` in a health check.
 const PROBE_DEFAULT: Duration = Duration::from_secs(30);
@@ -92,6 +92,10 @@ pub struct Service {
     #[doc(hidden)]
     #[serde(default)]
     pub has_writable_mount: bool,
+    /// Whether it can write to a named volume that `volumes: memory` would make small.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub has_plain_volume: bool,
     /// The paths of the host that give it the engine's socket.
     #[serde(default)]
     pub engine_sockets: Vec<String>,
@@ -282,6 +286,7 @@ impl Service {
             same_program_as: String::new(),
             writable_storage: read_writable_storage(service, model),
             has_writable_mount: has_writable_mount(service),
+            has_plain_volume: has_plain_volume(service, model),
             engine_sockets: find_engine_sockets(service),
             host_names: find_host_names(service, model),
             dependencies: read_dependencies(service),

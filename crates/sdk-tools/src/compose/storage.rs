@@ -88,3 +88,19 @@ pub(super) fn read_writable_storage(service: &Value, model: &Value) -> Vec<Stora
 fn read_text(value: &Value) -> Option<String> {
     Some(value.as_str()?.replace("$$", "$"))
 }
+
+/// Whether Compose creates the volume with this definition on the engine's own disk.
+pub fn is_plain_volume(volume: &Value) -> bool {
+    volume["external"] != true
+        && volume["driver_opts"].is_null()
+        && volume["driver"]
+            .as_str()
+            .is_none_or(|driver| driver == "local")
+}
+
+pub(super) fn has_plain_volume(service: &Value, model: &Value) -> bool {
+    let mounts = items(&service["volumes"])
+        .filter(|mount| mount["type"] == "volume" && mount["read_only"] != true);
+    let mut volumes = mounts.filter_map(|mount| model["volumes"].get(mount["source"].as_str()?));
+    volumes.any(is_plain_volume)
+}

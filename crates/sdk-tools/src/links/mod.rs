@@ -22,6 +22,9 @@ mod nft;
 #[doc(hidden)]
 pub mod rules;
 mod script;
+// Shared by the core and the built-in drivers, and not meant for other plugins.
+#[doc(hidden)]
+pub mod tap;
 
 use std::net::IpAddr;
 use std::time::Duration;

@@ -10,7 +10,7 @@ use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
-    PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status,
+    PluginInfo, PortStream, Power, Relay, RelayPlace, Result, Services, State, Status,
 };
 use banquet_sdk_tools::compose::{NAME, Program};
 
@@ -60,6 +60,14 @@ impl LinkControl for Compose {
         self.docker
             .set_rules(&docker_context(cx), state, wanted, rules)
             .await
+    }
+
+    fn has_taps(&self) -> bool {
+        true
+    }
+
+    async fn start_tap(&self, cx: &Context, state: &State) -> Result<Option<Box<dyn PortStream>>> {
+        self.docker.start_tap(&docker_context(cx), state).await
     }
 
     async fn check_rules(&self, cx: &Context, state: &State) -> Result<()> {

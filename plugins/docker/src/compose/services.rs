@@ -13,6 +13,8 @@ use banquet_sdk_tools::compose::{Project, ProjectRelease};
 use serde_json::Value;
 
 use super::isolation::{container_name, escape};
+use super::mounts::file_helper::FileHelper;
+use super::mounts::memory;
 use super::project_copy::ComposeCopy;
 use super::resolved::Resolved;
 use super::settings::{Settings, Update, docker_context, no_service};
@@ -123,6 +125,26 @@ impl Services for ComposeServices {
             return Ok(None);
         }
         probe::recheck(&self.engine(cx, state).await?, &member::subject(cx, state)?).await
+    }
+
+    fn require_fillable_volumes(&self, cx: &Context) -> Result<()> {
+        memory::require_memory_volume(cx)
+    }
+
+    async fn set_volumes_full(
+        &self,
+        cx: &Context,
+        state: &State,
+        file: &str,
+        is_full: bool,
+    ) -> Result<()> {
+        let engine = self.engine(cx, state).await?;
+        let helper = FileHelper {
+            engine: &engine,
+            helpers: &self.reach().helpers,
+            identity: &cx.identity,
+        };
+        memory::set_full(helper, file, is_full).await
     }
 
     async fn wait_for_listener(&self, cx: &Context, state: &State) -> Result<()> {

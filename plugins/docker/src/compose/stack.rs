@@ -15,6 +15,7 @@ use super::explain::{self, StartError};
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
 use super::mounts::copies::Copies;
 use super::mounts::file_helper::FileHelper;
+use super::mounts::memory::create_memory_volumes;
 use super::mounts::placement::Placement;
 use super::mounts::policy::Policy;
 use super::mounts::rewrite::{convert_file_mounts, redirect_mounts};
@@ -95,6 +96,9 @@ impl Stack<'_> {
         let mut model = self
             .isolate(resolved, private_model, (&identity, &instances), members)
             .await?;
+        if policy.options.has_memory_volumes {
+            create_memory_volumes(self.file_helper(), &mut model).await?;
+        }
         let ports = host_ports::list_ports(&resolved.outline, policy.options.publishes_ports);
         for member in members {
             let service = model["services"].get_mut(member);

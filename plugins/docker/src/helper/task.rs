@@ -12,6 +12,10 @@ pub enum Task<'a> {
     Placeholder { network: &'a str, is_lasting: bool },
     /// Holds the packets of an nftables chain in a member's network stack. It outlives this process.
     Holder { site: &'a Site, chain: &'a str },
+    /// Reports the messages in a member's network stack.
+    Tap { site: &'a Site },
+    /// Keeps the volume of this name mounted. It outlives this process.
+    VolumeKeeper { volume: &'a str },
     /// Copies, describes or removes files of any owner in its mounts.
     Files {
         mounts: &'a [Mount],
@@ -22,17 +26,25 @@ pub enum Task<'a> {
 impl Task<'_> {
     pub(super) fn body(self) -> ContainerCreateBody {
         match self {
-            Self::Holder { site, chain } => {
-                let mut config = host_config(site);
-                if let Some(capabilities) = &mut config.cap_add {
-                    capabilities.push("NET_RAW".into());
-                }
-                ContainerCreateBody {
-                    cmd: Some(vec!["hold".into(), chain.into()]),
-                    host_config: Some(config),
-                    ..ContainerCreateBody::default()
-                }
-            }
+            Self::Holder { site, chain } => ContainerCreateBody {
+                cmd: Some(vec!["hold".into(), chain.into()]),
+                host_config: Some(allow_raw_sockets(site)),
+                ..ContainerCreateBody::default()
+            },
+            Self::Tap { site } => ContainerCreateBody {
+                cmd: Some(vec!["tap".into()]),
+                stdin_once: Some(true),
+                host_config: Some(allow_raw_sockets(site)),
+                ..ContainerCreateBody::default()
+            },
+            Self::VolumeKeeper { volume } => ContainerCreateBody {
+                host_config: Some(HostConfig {
+                    binds: Some(vec![format!("{volume}:/volume:ro,nocopy")]),
+                    network_mode: Some("none".into()),
+                    ..base_config()
+                }),
+                ..ContainerCreateBody::default()
+            },
             Self::Files { mounts, arguments } => ContainerCreateBody {
                 cmd: Some(arguments.into()),
                 stdin_once: Some(true),
@@ -87,4 +99,12 @@ impl Task<'_> {
             },
         }
     }
+}
+
+fn allow_raw_sockets(site: &Site) -> HostConfig {
+    let mut config = host_config(site);
+    if let Some(capabilities) = &mut config.cap_add {
+        capabilities.push("NET_RAW".into());
+    }
+    config
 }

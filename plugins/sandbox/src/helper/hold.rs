@@ -1,6 +1,7 @@
-//! Runs a packet holder in an instance's network. It is not one of the instance's processes, so faults
-//! of those miss it.
+//! Runs a packet holder or a tap in an instance's network. It is not one of the instance's processes, so
+//! faults of those miss it.
 
+use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::process::ExitCode;
 
@@ -19,11 +20,24 @@ pub fn hold(socket: &OwnedFd, init: Target, chain: &str) -> Result<()> {
     let init = sys::join_target(init, ThreadNameSpaceType::NETWORK)?;
     let holder = Holder::bind(chain).doing("start the packet holder")?;
     answer(socket, &Answer::Started)?;
-    let wait_for_stop = move || {
-        retry_on_intr(|| poll(&mut [PollFd::new(&init, PollFlags::IN)], None))?;
-        Ok(())
-    };
-    holder.run(wait_for_stop).doing("hold packets")
+    holder
+        .run(move || wait_for_exit(&init))
+        .doing("hold packets")
+}
+
+/// Stays until the socket closes or the instance's init ends.
+pub fn tap(socket: &OwnedFd, init: Target) -> Result<()> {
+    let init = sys::join_target(init, ThreadNameSpaceType::NETWORK)?;
+    let open = || socket.try_clone().map(File::from).doing("start the tap");
+    let input = open()?;
+    let output = open()?;
+    answer(socket, &Answer::Started)?;
+    banquet_helper::tap::serve(input, output, move || wait_for_exit(&init)).doing("report messages")
+}
+
+fn wait_for_exit(process: &OwnedFd) -> std::io::Result<()> {
+    retry_on_intr(|| poll(&mut [PollFd::new(process, PollFlags::IN)], None))?;
+    Ok(())
 }
 
 /// Exits with [`CANNOT_DELAY`] if the kernel has neither netem nor NFQUEUE.

@@ -109,6 +109,7 @@ fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
         Request::LoadLayer(transfer) => layer::load(socket, &transfer),
         Request::OpenNetlink(target) => copy::open_netlink(socket, target),
         Request::Hold { target, chain } => hold::hold(socket, target, &chain),
+        Request::Tap(target) => hold::tap(socket, target),
         Request::Dial {
             target,
             address,

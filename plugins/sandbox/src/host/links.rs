@@ -2,7 +2,7 @@
 
 use banquet_macros::async_trait;
 use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
-use banquet_sdk::{Context, Error, Links, Result, State};
+use banquet_sdk::{Context, Error, Links, PortStream, Result, State};
 use banquet_sdk_tools::addresses::parse_address;
 use banquet_sdk_tools::links::rules::derive_rules_with;
 use banquet_sdk_tools::links::{holders, kernel, shared_limits};
@@ -53,6 +53,21 @@ impl LinkControl for Helper {
             Err(error) if kernel::can_fall_back(&error, peer_rules) => Ok(false),
             Err(error) => Err(error),
         }
+    }
+
+    fn has_taps(&self) -> bool {
+        true
+    }
+
+    async fn start_tap(&self, cx: &Context, state: &State) -> Result<Option<Box<dyn PortStream>>> {
+        let Some(init) = live_init(state) else {
+            return Ok(None);
+        };
+        let id = state.str(keys::ID).unwrap_or_default();
+        let labels = Labels::of_instance("tap", &cx.identity, id);
+        let mut call = self.ask(&labels, &Request::Tap(init), true).await?;
+        cx.bounded("starting the tap", call.answer()).await?;
+        Ok(Some(Box::new(call.socket)))
     }
 
     async fn check_rules(&self, cx: &Context, state: &State) -> Result<()> {

@@ -39,6 +39,10 @@ pub(super) fn apply(
                 copy.keeps_restart_policies =
                     is_first_word(key, ["keep", "until-healthy"], &entry.node, sources)?;
             }
+            "volumes" => {
+                copy.has_memory_volumes =
+                    is_first_word(key, ["memory", "disk"], &entry.node, sources)?;
+            }
             "health" => {
                 copy.checks_health_directly =
                     is_first_word(key, ["direct", "engine"], &entry.node, sources)?;

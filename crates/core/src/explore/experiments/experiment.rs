@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::script::Script;
 use super::survey::Survey;
 use super::target::{Cast, Extent, Target};
+use crate::timeline::work::MessageFault;
 
 /// More than the 30 seconds after which many clients give up.
 const LONG: Duration = Duration::from_secs(35);
@@ -71,6 +72,23 @@ pub(in crate::explore) enum Effect {
     CutsLink,
     /// A delay adds up over the round trips of a check.
     SlowsLink,
+    /// Work piles up, or has no room. Requests may be slow meanwhile.
+    Overloads,
+    /// One fault at each message of the link.
+    AtMessages(MessageFault),
+}
+
+/// How a scenario uses `--write`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::explore) enum Writers {
+    /// Before, during and after the fault.
+    Throughout,
+    /// Very often. The cluster may work that off before it must recover.
+    Burst,
+    /// Only after the recovery, because the fault must meet an idle member.
+    Afterwards,
+    /// Its own steps write, and apply the rules.
+    Own,
 }
 
 pub(in crate::explore) struct Scenario {
@@ -107,6 +125,7 @@ pub(in crate::explore) struct Scenario {
     /// Whether clients can fail under it for another reason than under its milder forms, with the same
     /// symptom. Their findings then keep separate reproducers.
     pub is_distinct: bool,
+    pub writers: Writers,
 }
 
 impl Scenario {
@@ -130,13 +149,23 @@ impl Scenario {
         needs_luck: false,
         needs_unsaved_data: false,
         is_distinct: false,
+        writers: Writers::Throughout,
     };
 
     pub fn is_of_link(&self) -> bool {
         matches!(
             self.effect,
-            Effect::Reorders | Effect::CutsLink | Effect::SlowsLink
+            Effect::Reorders | Effect::CutsLink | Effect::SlowsLink | Effect::AtMessages(_)
         )
+    }
+
+    pub fn is_sweep(&self) -> bool {
+        matches!(self.effect, Effect::AtMessages(_))
+    }
+
+    /// Whether it runs only with `--write`.
+    pub fn needs_work(&self) -> bool {
+        self.writers != Writers::Throughout
     }
 
     /// Its plain form on one target.

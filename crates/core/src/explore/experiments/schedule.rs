@@ -12,6 +12,7 @@ use crate::explore::hash::hash;
 use crate::explore::results::{Exploration, Severity};
 use crate::explore::scenarios;
 use crate::explore::stack::Stack;
+use crate::timeline::work::MessageFault;
 
 /// These factors reduce the worth of an experiment. The first applies each time that its hazard was tried there.
 const REPEATED: f64 = 0.1;
@@ -52,9 +53,7 @@ impl Schedule {
             let name = experiment.name();
             if tried.contains(&name) {
                 coverage.add(&experiment);
-            } else if !foreign.contains(&name)
-                && !results.not_covered.unsupported.contains_key(&name)
-            {
+            } else if !foreign.contains(&name) && results.not_covered.is_possible(&name) {
                 open.push(experiment);
             }
         }
@@ -107,9 +106,10 @@ fn move_crashes_forward(open: &mut [Experiment], results: &Exploration) {
         }
         let hits_store = |earlier: &Experiment| {
             let mut targets = earlier.cast.targets().flat_map(Target::singles);
-            targets.any(|target| {
-                target.extent == Extent::Service && target.service == crash.cast.target.service
-            })
+            !earlier.scenario.is_sweep()
+                && targets.any(|target| {
+                    target.extent == Extent::Service && target.service == crash.cast.target.service
+                })
         };
         if let Some(first) = open[..index].iter().position(hits_store) {
             open[first..=index].rotate_right(1);
@@ -170,13 +170,18 @@ fn runs_check(stack: &Stack, target: &Target) -> bool {
 pub(in crate::explore) fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
     let targets = || experiment.cast.targets();
     let is_allowed = match experiment.scenario.effect {
-        Effect::CutsLink | Effect::SlowsLink => targets().any(|target| is_chosen(stack, target)),
+        Effect::AtMessages(MessageFault::KillClient) => is_chosen(stack, &experiment.cast.target),
+        Effect::AtMessages(MessageFault::KillServer) => is_chosen(stack, &experiment.cast.other),
+        Effect::CutsLink | Effect::SlowsLink | Effect::AtMessages(_) => {
+            targets().any(|target| is_chosen(stack, target))
+        }
         _ => targets().all(|target| is_chosen(stack, target)),
     };
     let needs_check = experiment.needs_luck() || experiment.form == Form::Idle;
     is_allowed
         && !targets().any(|target| runs_check(stack, target))
         && (stack.check.is_some() || !needs_check)
+        && (stack.work.is_some() || !experiment.scenario.needs_work())
 }
 
 impl Coverage {
@@ -291,7 +296,10 @@ impl<'a> Times<'a> {
 
     fn cost_of(&self, experiment: &Experiment) -> Duration {
         let start = match experiment.scenario.effect {
-            Effect::Silences | Effect::CutsLink | Effect::SlowsLink => Duration::ZERO,
+            Effect::Silences
+            | Effect::CutsLink
+            | Effect::SlowsLink
+            | Effect::AtMessages(MessageFault::Cut | MessageFault::Hold) => Duration::ZERO,
             _ => self.start_of(&experiment.cast.target),
         };
         experiment.length() + experiment.scenario.cost + start

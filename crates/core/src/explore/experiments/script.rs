@@ -21,6 +21,8 @@ pub(in crate::explore) enum Phase {
     Repair,
     Recovery,
     Return,
+    /// Applies the rules about the work of `--write`.
+    Audit,
 }
 
 #[derive(Clone, Debug)]

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::work::{Rate, SweepKeys, WorkLimits, seconds, write_workload};
+
 /// The pause between two runs of the check. A shorter one would keep a processor busy for each copy.
 const USUAL_INTERVAL: Duration = Duration::from_millis(300);
 /// The pause in a probe that lasts for at least `LONG_PROBE`.
@@ -13,6 +15,9 @@ const LONG_PROBE: Duration = Duration::from_secs(30);
 const TRAFFIC_PATIENCE: Duration = Duration::from_secs(10);
 /// The traffic goes on for this time after the steps of [`Step::UnderTraffic`] have begun.
 const TRAFFIC_TAIL: Duration = Duration::from_secs(1);
+
+/// If `write` and `read` are the check, an id may appear so much later than usual.
+const LAG_MARGIN: Duration = Duration::from_secs(4);
 
 /// Members are written as in a kitchen file.
 #[derive(Clone, Debug, PartialEq)]
@@ -66,6 +71,16 @@ pub(in crate::explore) enum Step {
         release: Option<Value>,
     },
     Verify(String),
+    /// The volumes of these members are full during the steps.
+    WithFullVolumes(String, Vec<Self>),
+    /// Writers run from here until [`Step::EndWriters`]. The steps in between become a block.
+    BeginWriters(Rate, WorkLimits),
+    EndWriters,
+    /// Writes, with no other step beside them.
+    Work(Rate, WorkLimits),
+    /// Runs `write` for this time, whatever becomes of its work.
+    WorkTraffic(Duration),
+    Sweep(SweepKeys),
 }
 
 /// The keys of the step `upgrade`.
@@ -111,9 +126,12 @@ impl Probe {
 }
 
 /// The facts about a cluster on which the text of a step depends.
+#[derive(Clone)]
 pub(in crate::explore) struct Dialect<'a> {
     /// The keys of `probe` that name the check.
     pub check: Option<&'a Value>,
+    /// The keys that name the commands `write` and `read`.
+    pub work: Option<&'a Value>,
     /// In whole seconds.
     pub usual_check: Duration,
     pub has_services: bool,
@@ -122,6 +140,10 @@ pub(in crate::explore) struct Dialect<'a> {
 }
 
 impl Step {
+    pub fn needs_memory_volumes(&self) -> bool {
+        matches!(self, Self::WithFullVolumes(..))
+    }
+
     /// Returns `None` if the cluster has no use for it.
     pub fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
         Some(match self {
@@ -191,6 +213,24 @@ impl Step {
                 "timeout": "10m",
             }),
             Self::Verify(suite) => json!(format!("verify {suite}")),
+            Self::WithFullVolumes(members, steps) => json!({
+                "during": format!("fill-volumes {members}"),
+                "steps": write_steps(steps, dialect),
+            }),
+            Self::BeginWriters(rate, limits) => {
+                json!({"during": write_workload(dialect.work?, *rate, limits)})
+            }
+            Self::EndWriters => dialect.work.map(|_| Value::Null)?,
+            Self::Work(rate, limits) => write_workload(dialect.work?, *rate, limits),
+            Self::WorkTraffic(length) => traffic(
+                *length,
+                None,
+                &Dialect {
+                    check: dialect.work,
+                    ..dialect.clone()
+                },
+            )?,
+            Self::Sweep(keys) => keys.to_value(dialect.work?),
         })
     }
 }
@@ -199,7 +239,7 @@ impl Move {
     fn to_value(&self) -> Value {
         json!({
             "step": format!("upgrade {}", self.members),
-            "to": (!self.to.is_empty()).then(|| write_release(&self.to)),
+            "to": (!self.to.is_empty()).then(|| write_one_or_list(&self.to)),
             "command": self.command,
             "delay_jobs": self.job_delay.map(seconds),
             "interrupt_jobs": self.interruption.map(seconds),
@@ -208,8 +248,8 @@ impl Move {
     }
 }
 
-/// The value of a key that names the release with these `words`.
-pub(in crate::explore) fn write_release(words: &[String]) -> Value {
+/// The value of a key that takes one text or a list of them.
+pub(in crate::explore) fn write_one_or_list(words: &[String]) -> Value {
     match words {
         [only] => json!(only),
         _ => json!(words),
@@ -226,6 +266,10 @@ impl Probe {
         let mut keys = dialect.check?.clone();
         if self.has_new_check {
             keys["release"] = Value::Null;
+        }
+        // A job that waits in its queue must fail the run, and not look like a request that hangs.
+        if dialect.check == dialect.work {
+            keys["lag"] = json!(seconds(dialect.usual_check + LAG_MARGIN));
         }
         keys["within"] = json!(self.within.map(seconds));
         keys["count"] = json!(self.count);
@@ -272,8 +316,4 @@ fn under_traffic(steps: &[Step], dialect: &Dialect<'_>) -> Option<Value> {
         .collect();
     let requests = traffic(lead + TRAFFIC_TAIL, Some(Duration::from_millis(1)), dialect)?;
     Some(json!({"concurrent": [requests, {"steps": delayed}]}))
-}
-
-fn seconds(length: Duration) -> String {
-    format!("{}s", length.as_millis() as f64 / 1000.0)
 }

@@ -6,6 +6,7 @@ use banquet_sdk_tools::compose::Outline;
 
 use super::target::{Cast, Extent, Target};
 use crate::explore::results::{Service, ServiceMap};
+use crate::timeline::work::WRITER;
 
 pub(in crate::explore) struct Survey {
     /// Those that use no other service come first, because a restart of a store shows the most bugs.
@@ -99,6 +100,45 @@ impl Survey {
         let inner = self.replica_pairs().into_iter();
         casts.extend(inner.filter(|cast| self.clustered.contains(&cast.target.service)));
         casts
+    }
+
+    /// Like [`Self::links`], with a whole service on both sides of the links among its replicas.
+    pub fn links_between_services(&self) -> Vec<Cast> {
+        let widen = |cast: Cast| {
+            Some(Cast::two(
+                self.service(&cast.target.service)?,
+                self.service(&cast.other.service)?,
+            ))
+        };
+        self.links().into_iter().filter_map(widen).collect()
+    }
+
+    /// Those, and the links from the command `write`, which is a target without members.
+    pub fn links_of_work(&self) -> Vec<Cast> {
+        let writer = Target {
+            name: WRITER.into(),
+            ..Target::default()
+        };
+        let entrances = self.services.iter().filter(|service| service.is_entrance);
+        let mut casts = self.links_between_services();
+        casts.extend(entrances.map(|entrance| Cast::two(&writer, entrance)));
+        casts
+    }
+
+    pub fn inner_services(&self) -> Vec<Cast> {
+        self.services
+            .iter()
+            .filter(|service| !service.is_entrance)
+            .map(Cast::one)
+            .collect()
+    }
+
+    pub fn stores(&self) -> Vec<Cast> {
+        self.services
+            .iter()
+            .filter(|service| service.is_store)
+            .map(Cast::one)
+            .collect()
     }
 
     /// The second and the first replica of each service.

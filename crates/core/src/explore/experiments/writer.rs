@@ -8,9 +8,11 @@ use super::experiment::{Experiment, Form};
 use super::script::{Line, Phase, Script};
 use super::step::{Dialect, Probe, Step};
 use super::target::Extent;
+use super::work::{Rate, WorkLimits};
+use super::work_lines::add_writers;
 use crate::explore::results::{Finding, Severity};
 use crate::explore::rules::rule::{Case, Purpose, Rule};
-use crate::explore::rules::{self, ANSWERS};
+use crate::explore::rules::{self, ANSWERS, KEEPS, RECOVERS};
 use crate::explore::stack::Stack;
 
 const BRIEF: Duration = Duration::from_secs(2);
@@ -79,6 +81,7 @@ impl<'a> Writer<'a> {
         let suites: Vec<&str> = ready.map(|member| member.suite.as_str()).collect();
         let dialect = Dialect {
             check: self.check,
+            work: self.stack.work.as_ref(),
             usual_check: self.whole_check(),
             has_services: !self.stack.outline.services.is_empty(),
             members_with_ready: match suites.len() {
@@ -199,7 +202,14 @@ impl<'a> Writer<'a> {
         };
         let mut lines = vec![Line::new(Phase::Health, "", health)];
         let script = self.write_script(experiment, |_| Some(Purpose::Search));
-        lines.extend(self.arrange(experiment, script));
+        let mut own = self.arrange(experiment, script);
+        add_writers(
+            &mut own,
+            experiment,
+            self.work_limits(Purpose::Search),
+            true,
+        );
+        lines.extend(own);
         lines
     }
 
@@ -237,6 +247,10 @@ impl<'a> Writer<'a> {
                 .is_always_measured
                 .then_some(Purpose::Reproduce(Severity::Damage))
         };
+        let mut limits = self.work_limits(Purpose::Reproduce(Severity::Damage));
+        if !rule.is_about_work() {
+            limits.0.retain(|key, _| *key == RECOVERS.key);
+        }
         for (round, experiment) in rounds.experiments.iter().enumerate() {
             let mut own = Vec::new();
             if round > 0 && rounds.are_alternatives {
@@ -252,7 +266,12 @@ impl<'a> Writer<'a> {
                 let probe = Step::Probe(self.probe_before(experiment));
                 own.push(Line::new(Phase::Health, comment, probe));
             }
-            own.extend(self.arrange(experiment, self.write_script(experiment, purpose)));
+            let mut fault = self.arrange(experiment, self.write_script(experiment, purpose));
+            // The reproducer of an earlier phase ends while the fault is in force.
+            if rule.phase >= Phase::Recovery {
+                add_writers(&mut fault, experiment, limits.clone(), false);
+            }
+            own.extend(fault);
             lines.extend(own.into_iter().map(|line| Line { round, ..line }));
         }
         lines
@@ -294,6 +313,43 @@ impl<'a> Writer<'a> {
             usual_check: self.whole_check(),
             hang_limit: self.hang_limit(),
         }
+    }
+
+    /// The search suspects missing work after the limit of its rule, and a reproducer waits until that is damage.
+    pub fn work_limits(&self, purpose: Purpose) -> WorkLimits {
+        let settings = &self.stack.settings;
+        let mut limits = WorkLimits::default();
+        for rule in rules::ALL
+            .iter()
+            .filter(|rule| rule.is_about_work() && settings.is_on(rule))
+        {
+            let limit = settings.limit(rule);
+            let is_patient = purpose != Purpose::Search && rule.family == KEEPS.family;
+            limits.0.insert(
+                rule.key,
+                if is_patient {
+                    settings.patience(rule, limit)
+                } else {
+                    limit
+                },
+            );
+        }
+        let limit = settings.limit(&RECOVERS);
+        let window = purpose.window(limit, settings.patience(&RECOVERS, limit));
+        let slowest_repair = limits.0.get(KEEPS.key).copied().unwrap_or_default();
+        limits.0.insert(RECOVERS.key, window.max(slowest_repair));
+        limits
+    }
+
+    /// Shows without any fault that `write` and `read` keep their contract for so many writes.
+    pub fn work_control(&self, count: usize) -> Line {
+        let mut limits = self.work_limits(Purpose::Search);
+        if self.setup_time.is_zero() {
+            limits
+                .0
+                .insert(RECOVERS.key, self.stack.settings.start_timeout());
+        }
+        Line::new(Phase::Control, "", Step::Work(Rate::Count(count), limits))
     }
 
     /// Whether `rule` judges the experiment of `case`.

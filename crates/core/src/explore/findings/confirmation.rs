@@ -6,7 +6,9 @@ use tokio::time::Instant;
 
 use super::judge::{Symptom, find_symptoms};
 use super::register::{Register, Suspicion};
-use super::variants::{list_direct, list_harsher, list_milder, list_shorter, to_rounds};
+use super::variants::{
+    list_direct, list_exact, list_harsher, list_milder, list_shorter, repeat, to_rounds,
+};
 use crate::event::{Cause, Failure};
 use crate::explore::experiments::experiment::Experiment;
 use crate::explore::experiments::schedule::{is_chosen, is_wanted};
@@ -16,6 +18,7 @@ use crate::explore::lab::copy::{Lab, Observation};
 use crate::explore::results::{Finding, Severity};
 use crate::explore::rules::are_related;
 use crate::explore::rules::rule::Purpose;
+use crate::timeline::work::ProblemKind;
 
 /// After this time, no milder test begins.
 const MILDER_LIMIT: Duration = Duration::from_secs(5 * 60);
@@ -130,6 +133,12 @@ impl Confirmation<'_> {
                 .filter(|moved| moved.scenario.fault != suspicion.finding.fault);
             candidates.extend(others.cloned());
         }
+        if self.depends_on_moment(&suspicion.experiment) {
+            candidates.splice(
+                ..0,
+                list_exact(&suspicion.experiment, &self.register.describer().survey),
+            );
+        }
         while !candidates.is_empty() && self.began.elapsed() < MILDER_LIMIT {
             let candidate = candidates.remove(0);
             if self.is_worth_trying(&candidate)
@@ -168,10 +177,22 @@ impl Confirmation<'_> {
             && writer.is_judged(rule, &writer.case(rule, candidate, Purpose::Search))
             && !has_finding
             && !results.has_passed(&name, rule.word)
-            && !results.not_covered.unsupported.contains_key(&name)
+            && results.not_covered.is_possible(&name)
+    }
+
+    /// Whether `experiment` damages work only if it meets a write at the right moment.
+    fn depends_on_moment(&self, experiment: &Experiment) -> bool {
+        let finding = &self.suspicion.finding;
+        !finding.work.is_empty()
+            && !finding.has_lost_finished_work()
+            && experiment.has_requests
+            && !experiment.scenario.needs_work()
     }
 
     fn to_rounds(&self, experiment: &Experiment) -> Rounds {
+        if self.depends_on_moment(experiment) {
+            return repeat(experiment);
+        }
         let describer = self.register.describer();
         let replicas = describer
             .survey
@@ -262,7 +283,7 @@ impl Confirmation<'_> {
                 }
             };
             self.is_flaky = seen.trace.failed_phase() == Some(Phase::Control);
-            if self.is_flaky {
+            if self.is_flaky || seen.trace.has_work_problem(ProblemKind::NotReached) {
                 return Ok(None);
             }
             self.doubt = seen.trace.find_doubt();

@@ -39,9 +39,15 @@ impl Describer<'_> {
             .iter()
             .chain([experiment])
             .flat_map(|round| round.cast.members());
-        let members: BTreeSet<&String> = hit.chain(&breach.members).collect();
-        let members: Vec<String> = members.into_iter().cloned().collect();
         let new_lines = seen.output.list_new(self.usual_lines);
+        let mut members: BTreeSet<String> = hit.chain(&breach.members).cloned().collect();
+        // The member that drops or repeats work is often a client of the one that was hit.
+        if rule.is_about_work() || experiment.scenario.effect == Effect::Overloads {
+            let troubled = new_lines.list_troubled().into_iter();
+            members.extend(troubled.filter(|member| self.survey.service_of(member).is_some()));
+        }
+        let members: Vec<String> = members.into_iter().collect();
+        let problem = seen.trace.work_problem().filter(|_| rule.is_about_work());
         let line_hashes = new_lines.last_shapes().into_iter().map(|shape| hash(shape));
         let line_hashes = line_hashes.collect();
         let error = breach.error.iter().map(|error| format!("check | {error}"));
@@ -64,7 +70,10 @@ impl Describer<'_> {
             reproducer: name_reproducer(rule.word, &name),
             confirmed: false,
             message: format!("{}{prelude}", breach.message),
-            hint: self.find_missing_start(experiment).unwrap_or_default(),
+            hint: self
+                .find_missing_start(experiment)
+                .or(problem.map(|problem| problem.advice().into()))
+                .unwrap_or_default(),
             logs: error.chain(new_lines.quote_for_finding(&members)).collect(),
             accept: format!("{{rule: {}, member: {member}, fault: {fault}}}", rule.word),
             shown_by: [(experiment.name(), fault.into())].into(),
@@ -75,6 +84,14 @@ impl Describer<'_> {
                 .collect(),
             cumulative: !earlier.is_empty(),
             doubt: None,
+            work: problem
+                .map(|problem| problem.pieces.clone())
+                .unwrap_or_default(),
+            sweep: seen
+                .trace
+                .sweep()
+                .filter(|sweep| sweep.culprit.is_some())
+                .cloned(),
             evidence: Evidence {
                 kind: experiment.kind(),
                 includes,
@@ -183,7 +200,7 @@ fn file_stem(experiment: &str) -> String {
     let stem = words.join("-");
     let is_whole = experiment
         .chars()
-        .all(|letter| is_kept(letter) || " ,>:*?".contains(letter));
+        .all(|letter| is_kept(letter) || " ,>:*?()".contains(letter));
     if stem.len() <= NAME_LENGTH && is_whole {
         stem
     } else {

@@ -102,6 +102,7 @@ pub(in crate::explore) fn summarize(
         noticed: during.iter().chain(&after).any(|runs| runs.failures > 0),
         restarted: trace.has_restarts(),
         survived: during.map(|runs| runs.passing_since.is_some()),
+        points: trace.sweep().map(|sweep| sweep.reached),
         seconds: seconds(trace.took.as_micros() as u64),
     }
 }

@@ -7,6 +7,7 @@ use crate::explore::experiments::experiment::{Effect, Experiment};
 use crate::explore::results::{Exploration, Finding, Severity};
 use crate::explore::rules::rule::Rule;
 use crate::explore::rules::{self, are_related};
+use crate::timeline::work::{Message, MessageFault};
 
 /// The kinds of `experiment` and of all its milder forms.
 pub(in crate::explore) fn list_included(experiment: &Experiment) -> BTreeSet<String> {
@@ -104,6 +105,9 @@ impl Finding {
         if own.kind.is_empty() || other.kind.is_empty() {
             return self.fault == new.fault;
         }
+        if !self.work.is_empty() {
+            return self.explains_work(new);
+        }
         // A milder fault makes the better reproducer.
         if own.kind != other.kind && self.includes(new) && !new.includes(self) {
             return self.severity() > new.severity();
@@ -131,6 +135,34 @@ impl Finding {
         let both_hang = own.errors.is_empty() && other.errors.is_empty();
         (has_same_error || both_hang)
             && (has_same_lines || !own.hazards.is_disjoint(&other.hazards))
+    }
+
+    /// One bug damages work at several messages and under several faults, so few differences keep two findings apart.
+    fn explains_work(&self, new: &Self) -> bool {
+        if self.has_lost_finished_work() != new.has_lost_finished_work() {
+            return false;
+        }
+        match (self.find_culprit(), new.find_culprit()) {
+            (Some((MessageFault::Cut, own)), Some((MessageFault::Cut, other))) => {
+                own.client == other.client
+            }
+            // The exact fault makes the better reproducer, and so does the milder one.
+            (None, Some(_)) | (_, Some((MessageFault::Cut, _))) => false,
+            _ => true,
+        }
+    }
+
+    /// Whether a store has forgotten what it once showed. That needs no exact moment.
+    pub(in crate::explore) fn has_lost_finished_work(&self) -> bool {
+        self.work
+            .iter()
+            .any(|piece| piece.was_complete && piece.counts.contains(&0))
+    }
+
+    fn find_culprit(&self) -> Option<(MessageFault, &Message)> {
+        let sweep = self.sweep.as_ref()?;
+        let point = sweep.culprit?;
+        Some((point.fault, sweep.messages.get(point.message)?))
     }
 
     /// Takes the experiments and the symptoms of a finding that it explains.

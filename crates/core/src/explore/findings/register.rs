@@ -301,7 +301,9 @@ impl<'a> Register<'a> {
             self.writer
                 .reproducer(rounds, (rule, breach.severity), suspicion.needs_control);
         let last = lines.iter().rposition(|line| line.phase == rule.phase);
-        lines.truncate(last.map_or(lines.len(), |index| index + 1));
+        let mut later = lines.split_off(last.map_or(lines.len(), |index| index + 1));
+        later.retain(|line| line.phase == Phase::Audit);
+        lines.extend(later);
         lines
     }
 }

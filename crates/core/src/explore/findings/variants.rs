@@ -6,8 +6,11 @@ use std::time::Duration;
 use super::judge::Symptom;
 use crate::explore::experiments::experiment::{Effect, Experiment, Form};
 use crate::explore::experiments::script::Phase;
+use crate::explore::experiments::survey::Survey;
 use crate::explore::experiments::target::{Cast, Extent, Target};
 use crate::explore::experiments::writer::Rounds;
+use crate::explore::scenarios;
+use crate::timeline::work::MessageFault;
 
 /// The rounds of a repeated fault.
 const ROUNDS: usize = 4;
@@ -49,10 +52,13 @@ pub(super) fn list_direct(
     held: Duration,
 ) -> Vec<Experiment> {
     let mut list = Vec::new();
-    if symptom.rule.phase < Phase::Recovery {
+    if symptom.rule.phase < Phase::Recovery || experiment.scenario.is_sweep() {
         return vec![experiment.clone()];
     }
-    if experiment.form == Form::Plain && experiment.scenario.effect == Effect::SwitchesOff {
+    if experiment.form == Form::Plain
+        && experiment.scenario.effect == Effect::SwitchesOff
+        && !symptom.rule.is_about_work()
+    {
         list.push(Experiment {
             has_requests: false,
             ..experiment.clone()
@@ -98,6 +104,9 @@ pub(super) fn to_rounds<'a>(
 /// The cheapest first. `history` has the experiments that the machines had been through.
 pub(super) fn list_harsher(experiment: &Experiment, history: &[Experiment]) -> Vec<Rounds> {
     let mut list = Vec::new();
+    if experiment.scenario.needs_work() {
+        return vec![repeat(experiment)];
+    }
     if !experiment.is_long() && !experiment.needs_luck() {
         list.push(repeat(experiment));
     }
@@ -125,10 +134,38 @@ pub(super) fn list_shorter(rounds: &Rounds) -> Vec<Rounds> {
 }
 
 /// Shows bugs that need a second restart, or a fault at the right moment.
-fn repeat(experiment: &Experiment) -> Rounds {
+pub(super) fn repeat(experiment: &Experiment) -> Rounds {
     Rounds::series(vec![experiment.clone(); ROUNDS])
 }
 
 fn replay(earlier: &[Experiment], last: &Experiment) -> Rounds {
     Rounds::series([earlier, std::slice::from_ref(last)].concat())
+}
+
+/// The sweeps that set the fault of `experiment` at exact moments.
+pub(super) fn list_exact(experiment: &Experiment, survey: &Survey) -> Vec<Experiment> {
+    let lost = experiment.lost_services();
+    let kills = matches!(
+        experiment.scenario.effect,
+        Effect::SwitchesOff | Effect::TakesBoth | Effect::Replaces | Effect::Reorders
+    );
+    let mut list = Vec::new();
+    for scenario in scenarios::ALL {
+        let Effect::AtMessages(fault) = scenario.effect else {
+            continue;
+        };
+        let mut casts = (scenario.casts)(survey);
+        casts.retain(|cast| match fault {
+            MessageFault::Cut => cast.services().any(|service| lost.contains(service)),
+            MessageFault::Hold => !kills && lost.contains(&cast.other.service),
+            MessageFault::KillClient => kills && lost.contains(&cast.target.service),
+            MessageFault::KillServer => kills && lost.contains(&cast.other.service),
+        });
+        list.extend(
+            casts
+                .into_iter()
+                .map(|cast| Experiment::new(scenario, Form::Plain, cast)),
+        );
+    }
+    list
 }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, interval_at};
 use tokio_util::sync::CancellationToken;
 
 use super::output::{Output, WORKSTATION};
-use super::trace::{StepTrace, Trace};
+use super::trace::Trace;
 use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
 use crate::explore::experiments::experiment::Experiment;
@@ -65,6 +65,7 @@ pub(in crate::explore) struct Prepared {
     session: Session,
     plan: Plan,
     trace: Trace,
+    has_own_machines: bool,
 }
 
 /// The content of the reminders during a long run.
@@ -114,6 +115,7 @@ impl<'a> Lab<'a> {
         })?;
         let mut plan = plan_only_cluster(&session, Command::Test)
             .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;
+        let has_own_machines = needs_own_machines(lines);
         for task in &mut plan.tasks {
             if let Some(obstacle) = task.obstacles.first() {
                 return Err(Failure {
@@ -121,25 +123,21 @@ impl<'a> Lab<'a> {
                     ..Failure::new(Cause::Config, &obstacle.message)
                 });
             }
-            if done.is_some() {
+            if done.is_some() && !has_own_machines {
                 task.items.retain(
                     |item| matches!(item, Item::Step { number, .. } if *number >= first_step),
                 );
             }
         }
-        let mut trace = Trace::default();
-        for (number, (line, _)) in (stack.template.inherited + 1..).zip(&steps) {
-            let step = StepTrace {
-                phase: line.phase,
-                round: line.round,
-                took: Duration::ZERO,
-            };
-            trace.steps.insert(number, step);
-        }
+        let trace = Trace::new(
+            stack.template.inherited,
+            steps.iter().map(|(line, _)| *line),
+        );
         Ok(Prepared {
             session,
             plan,
             trace,
+            has_own_machines,
         })
     }
 
@@ -179,7 +177,9 @@ impl<'a> Lab<'a> {
         name: &str,
         lines: &[Line],
     ) -> Result<Observation, Failure> {
-        self.renew(writer).await?;
+        if !needs_own_machines(lines) {
+            self.renew(writer).await?;
+        }
         let seen = self.run_lines(writer, name, lines).await;
         self.condition.set(Condition::Broken);
         seen
@@ -190,9 +190,13 @@ impl<'a> Lab<'a> {
         let ending = &self.shared.ending;
         if !ending.is_cancelled() {
             self.condition.set(Condition::Broken);
+            let has_own_machines = test.has_own_machines;
+            if has_own_machines {
+                self.history.take();
+            }
             let seen = self.execute(name, test, ending).await;
             if !ending.is_cancelled() {
-                if seen.trace.failure().is_none() {
+                if seen.trace.failure().is_none() && !has_own_machines {
                     self.condition.set(Condition::Used);
                 }
                 return Ok(seen);
@@ -215,6 +219,7 @@ impl<'a> Lab<'a> {
             session: stack.session.clone(),
             plan,
             trace: Trace::default(),
+            has_own_machines: false,
         };
         let seen = self.execute("cleanup", test, &options.stop.now).await;
         let interruption = options.stop.now.is_cancelled().then(Failure::interrupted);
@@ -231,6 +236,7 @@ impl<'a> Lab<'a> {
             session,
             mut plan,
             trace,
+            ..
         } = test;
         if self.number > 0 {
             for task in &mut plan.tasks {
@@ -275,6 +281,9 @@ impl<'a> Lab<'a> {
             }
         }
         seen.trace.entries = entries.try_iter().collect();
+        for (_, report) in seen.trace.work_reports() {
+            shared.add_read_sizes(&report.most_lines);
+        }
         shared
             .record
             .borrow()
@@ -290,18 +299,26 @@ impl<'a> Lab<'a> {
 
     fn follow(&self, event: &EventKind, trace: &Trace, activity: &mut Activity, name: &str) {
         match event {
-            EventKind::StepStarted { title, place, .. } if place.step.len() == 1 => {
+            EventKind::StepStarted { title, place, .. } if place.step == trace.last_step => {
                 *activity = Activity {
                     step: title.clone(),
                     check_error: None,
                 };
             }
             EventKind::ActionStarted { action, place }
-                if place.step.is_empty() && trace.last_step == 0 =>
+                if place.step.is_empty() && trace.last_step.is_empty() =>
             {
                 activity.step = action.progress_word().into();
             }
-            EventKind::HeartbeatSampled { samples, .. } => {
+            // A sweep and a wait for missing work say how far they are.
+            EventKind::Printed {
+                place,
+                stream: Stream::Note,
+                text,
+            } if place.step == trace.last_step && self.shared.stack.work.is_some() => {
+                activity.step.clone_from(text);
+            }
+            EventKind::HeartbeatSampled { samples, place } if !trace.is_writers(&place.step) => {
                 activity.check_error = samples.last().and_then(|sample| sample.error.clone());
             }
             // Its advice is for a step that the user has written.
@@ -317,11 +334,17 @@ impl<'a> Lab<'a> {
     }
 }
 
+/// Volumes cannot shrink, so such lines run their setup again, and no others use these machines.
+pub(in crate::explore) fn needs_own_machines(lines: &[Line]) -> bool {
+    lines.iter().any(|line| line.step.needs_memory_volumes())
+}
+
 impl Observation {
     fn add_event(&mut self, event: &EventKind) {
         self.trace.add_event(event);
         self.output.enter_round(self.trace.last_round());
-        if let EventKind::HeartbeatSampled { samples, .. } = event
+        if let EventKind::HeartbeatSampled { samples, place } = event
+            && !self.trace.is_writers(&place.step)
             && self.trace.last_phase() >= Phase::Recovery
         {
             for error in samples.iter().filter_map(|sample| sample.error.as_ref()) {

@@ -11,7 +11,8 @@ use super::secrets::{find_secrets, hide_secrets};
 use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
 use crate::config::{self, Problem};
 use crate::explore::experiments::script::Line;
-use crate::explore::experiments::step::write_release;
+use crate::explore::experiments::step::Step;
+use crate::explore::experiments::step::write_one_or_list;
 use crate::matrix::{Cluster, list_setup};
 use crate::{Session, SessionOptions};
 
@@ -23,6 +24,9 @@ pub const UNFINISHED_FILE: &str = EXPERIMENT_FILE;
 pub const PROJECT_FILE: &str = ".kitchen/explore/project.yml";
 /// The results for `--resume`.
 pub(in crate::explore) const LAST_FILE: &str = ".kitchen/explore/last.json";
+
+/// The keys of steps whose values are commands of the user.
+const COMMAND_KEYS: [&str; 3] = ["command", "write", "read"];
 
 /// A kitchen file without its steps.
 #[derive(Clone)]
@@ -103,8 +107,15 @@ impl Template {
     }
 
     /// All before the steps. Unless it `publishes`, the engine gets no host port.
-    fn render_head(&self, publishes: bool) -> String {
+    fn render_head(&self, steps: &[(&Line, Value)], publishes: bool) -> String {
         let mut compose = self.compose.clone();
+        if let Some(keys) = &mut compose
+            && steps
+                .iter()
+                .any(|(line, _)| line.step.needs_memory_volumes())
+        {
+            keys["volumes"] = json!("memory");
+        }
         if let Some(keys) = compose.as_mut().filter(|_| !publishes) {
             keys["ports"] = json!("none");
         }
@@ -124,16 +135,16 @@ impl Template {
             head += "multisuites:\n- name: exploration\n";
         }
         if !self.release.is_empty() {
-            head += &format!("  release: {}\n", to_yaml(&write_release(&self.release)));
+            head += &format!(
+                "  release: {}\n",
+                to_yaml(&write_one_or_list(&self.release))
+            );
         }
         head + "  steps:\n"
     }
 
     fn render(&self, steps: &[(&Line, Value)], publishes: bool) -> String {
-        let mut text = self.render_head(publishes);
-        for (_, step) in steps {
-            text += &format!("  - {}\n", step_to_yaml(step, &quote));
-        }
+        let mut text = self.render_head(steps, publishes) + &render_lines(steps, &quote);
         if steps.is_empty() {
             text += "  - sleep 1ms\n";
         }
@@ -205,11 +216,8 @@ impl Template {
                 self.write(file, value)?;
             }
         }
-        text += &self.render_head(true);
-        for (line, step) in steps {
-            text += &comment("  ", &line.comment);
-            text += &step_to_lines(step, &quote_command);
-        }
+        text += &self.render_head(steps, true);
+        text += &render_lines(steps, &quote_command);
         self.write(path, &text)
     }
 
@@ -220,6 +228,25 @@ impl Template {
     }
 }
 
+/// The steps beside writers become the `steps` of their block.
+fn render_lines(steps: &[(&Line, Value)], quote_command: QuoteCommand<'_>) -> String {
+    let mut text = String::new();
+    let mut indent = "";
+    for (line, step) in steps {
+        if line.step == Step::EndWriters {
+            indent = "";
+            continue;
+        }
+        let own = comment("  ", &line.comment) + &step_to_lines(step, quote_command);
+        text.extend(own.lines().flat_map(|row| [indent, row, "\n"]));
+        if matches!(line.step, Step::BeginWriters(..)) {
+            text += "    steps:\n";
+            indent = "  ";
+        }
+    }
+    text
+}
+
 fn comment(indent: &str, text: &str) -> String {
     let lines = text.lines().filter(|line| !line.is_empty());
     let safe = lines.map(|line| line.replace("<%", "< %").replace(char::is_control, " "));
@@ -228,11 +255,15 @@ fn comment(indent: &str, text: &str) -> String {
 
 /// Adds the user's commands in `value`, each once.
 fn list_commands<'a>(value: &'a Value, commands: &mut Vec<&'a str>) {
-    if let Some(command) = value["command"]
-        .as_str()
-        .filter(|command| !commands.contains(command))
-    {
-        commands.push(command);
+    for key in COMMAND_KEYS {
+        let items = value[key]
+            .as_array()
+            .map_or(std::slice::from_ref(&value[key]), Vec::as_slice);
+        for command in items.iter().filter_map(Value::as_str) {
+            if !commands.contains(&command) {
+                commands.push(command);
+            }
+        }
     }
     let entries = value.as_object().into_iter().flat_map(|map| map.values());
     for inner in entries.chain(value.as_array().into_iter().flatten()) {
@@ -240,7 +271,7 @@ fn list_commands<'a>(value: &'a Value, commands: &mut Vec<&'a str>) {
     }
 }
 
-/// Writes the value of a key `command`.
+/// Writes a command of the user.
 type QuoteCommand<'a> = &'a dyn Fn(&str) -> String;
 
 /// A block `during` with several steps gets a line for each.
@@ -288,9 +319,17 @@ fn to_yaml_with(value: &Value, quote_command: QuoteCommand<'_>) -> String {
         Value::Object(entries) => {
             let entries = entries.iter().filter(|(_, value)| !value.is_null());
             let entries: Vec<String> = entries
-                .map(|(key, value)| match value.as_str() {
-                    Some(command) if key == "command" => {
+                .map(|(key, value)| match value {
+                    Value::String(command) if COMMAND_KEYS.contains(&key.as_str()) => {
                         format!("{key}: {}", quote_command(command))
+                    }
+                    Value::Array(items) if COMMAND_KEYS.contains(&key.as_str()) => {
+                        let commands: Vec<String> = items
+                            .iter()
+                            .filter_map(Value::as_str)
+                            .map(quote_command)
+                            .collect();
+                        format!("{key}: [{}]", commands.join(", "))
                     }
                     _ => format!("{key}: {}", to_yaml_with(value, quote_command)),
                 })

@@ -4,16 +4,21 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use crate::event::{Cause, EventKind, Failure, Outcome};
-use crate::explore::experiments::script::Phase;
+use crate::explore::experiments::script::{Line, Phase};
+use crate::explore::experiments::step::Step;
 use crate::timeline::members::MemberChange;
+use crate::timeline::work::{Problem, ProblemKind, Sweep, WorkReport};
 use crate::timeline::{Entry, Observed, Period, Repetitions, list_links};
 
 /// After a longer outage, Docker's pause between two restarts can exceed 30 seconds.
 const OUTAGE_WITH_SHORT_PAUSES: Duration = Duration::from_secs(50);
 
+/// The position of the writers in their block.
+const WRITERS: usize = 1;
+
 /// A step that the exploration has written.
 #[derive(Clone, Copy)]
-pub(in crate::explore) struct StepTrace {
+struct StepTrace {
     pub phase: Phase,
     pub round: usize,
     pub took: Duration,
@@ -22,13 +27,17 @@ pub(in crate::explore) struct StepTrace {
 #[derive(Default)]
 pub(in crate::explore) struct Trace {
     pub entries: Vec<Entry>,
-    /// By their numbers. The user's own steps are missing.
-    pub steps: BTreeMap<usize, StepTrace>,
+    /// By their paths. The user's own steps are missing.
+    steps: BTreeMap<Vec<usize>, StepTrace>,
     /// The members on which the last step has failed.
     pub failed_members: Vec<String>,
     pub took: Duration,
-    /// The number of the step that began last.
-    pub last_step: usize,
+    /// The path of the step that began last. The writers count as that when the steps beside them have ended.
+    pub last_step: Vec<usize>,
+    /// When each run of `write` beside other steps began.
+    writes: Vec<u64>,
+    /// Whether the writers have failed. The steps beside them then only end.
+    has_failed_writers: bool,
     /// Maps each instance name to its suite.
     suites: HashMap<String, String>,
     failure: Option<Failure>,
@@ -41,6 +50,60 @@ pub(in crate::explore) struct StateChange<'a> {
 }
 
 impl Trace {
+    /// `lines` follow so many steps of the user.
+    pub fn new<'l>(inherited: usize, lines: impl Iterator<Item = &'l Line>) -> Self {
+        let mut trace = Self::default();
+        let mut number = inherited;
+        let mut child = None;
+        for line in lines {
+            let path = match &mut child {
+                None => {
+                    number += 1;
+                    child = matches!(line.step, Step::BeginWriters(..)).then_some(WRITERS);
+                    vec![number]
+                }
+                Some(_) if line.step == Step::EndWriters => {
+                    child = None;
+                    vec![number, WRITERS]
+                }
+                Some(position) => {
+                    *position += 1;
+                    vec![number, *position]
+                }
+            };
+            trace.steps.insert(
+                path,
+                StepTrace {
+                    phase: line.phase,
+                    round: line.round,
+                    took: Duration::ZERO,
+                },
+            );
+        }
+        trace
+    }
+
+    pub fn is_writers(&self, path: &[usize]) -> bool {
+        matches!(path, [_, WRITERS]) && self.steps.contains_key(path)
+    }
+
+    /// Whether `path` leads to a line of the script, or to a step of the user.
+    fn is_line(&self, path: &[usize]) -> bool {
+        path.len() == 1 || (self.steps.contains_key(path) && !self.is_writers(path))
+    }
+
+    fn follow_writers(&mut self, ended: &[usize], has_failed: bool) {
+        if self.is_writers(ended) {
+            self.has_failed_writers = has_failed;
+        } else if let [number, position] = *ended
+            && self.last_step == ended
+            && !has_failed
+            && !self.steps.contains_key(&vec![number, position + 1])
+        {
+            self.last_step = vec![number, WRITERS];
+        }
+    }
+
     pub fn add_event(&mut self, event: &EventKind) {
         match event {
             EventKind::SubjectStarted {
@@ -49,9 +112,15 @@ impl Trace {
                 let pairs = members.iter().cloned().zip(suites.iter().cloned());
                 self.suites.extend(pairs);
             }
-            EventKind::StepStarted { place, .. } if place.step.len() == 1 => {
-                self.last_step = place.step[0];
+            EventKind::StepStarted { place, .. }
+                if self.is_line(&place.step) && !self.has_failed_writers =>
+            {
+                self.last_step.clone_from(&place.step);
                 self.failed_members.clear();
+            }
+            EventKind::HeartbeatSampled { place, samples } if self.is_writers(&place.step) => {
+                self.writes
+                    .extend(samples.iter().map(|sample| sample.planned));
             }
             EventKind::StepFinished {
                 place,
@@ -59,11 +128,10 @@ impl Trace {
                 duration,
                 ..
             } => {
-                if let [number] = place.step[..]
-                    && let Some(step) = self.steps.get_mut(&number)
-                {
+                if let Some(step) = self.steps.get_mut(&place.step) {
                     step.took = *duration;
                 }
+                self.follow_writers(&place.step, matches!(outcome, Outcome::Failed(_)));
                 if matches!(outcome, Outcome::Failed(_)) {
                     let suite = place
                         .instance
@@ -111,7 +179,10 @@ impl Trace {
             ));
         }
         let is_result = matches!(failure.cause, Cause::Verify | Cause::Converge);
-        (!is_result).then(|| failure.message.clone())
+        let is_undecided = self
+            .work_problem()
+            .is_some_and(|problem| problem.kind.rule().is_none());
+        (!is_result || is_undecided).then(|| failure.message.clone())
     }
 
     pub fn suite(&self, instance: &str) -> Option<&str> {
@@ -119,7 +190,8 @@ impl Trace {
     }
 
     fn step_of(&self, entry: &Entry) -> Option<&StepTrace> {
-        self.steps.get(entry.step.first()?)
+        let find = |depth: usize| self.steps.get(entry.step.get(..depth)?);
+        find(2).or_else(|| find(1))
     }
 
     /// The entries of `phase` in the last round, the latest first.
@@ -165,6 +237,57 @@ impl Trace {
         };
         let sent = list_links(&self.entries, period).filter(|link| link.from == *observer);
         sent.map(|link| link.messages).sum()
+    }
+
+    /// The runs of `write` beside the last probe of `phase`.
+    pub fn count_writes(&self, phase: Phase) -> u64 {
+        let Some((_, period)) = self.probe(phase) else {
+            return 0;
+        };
+        let times = period.began..period.ended;
+        self.writes
+            .iter()
+            .filter(|began| times.contains(began))
+            .count() as u64
+    }
+
+    pub fn work_reports(&self) -> impl DoubleEndedIterator<Item = (&Entry, &WorkReport)> {
+        self.entries
+            .iter()
+            .filter_map(|entry| match &entry.observed {
+                Observed::Work(report) => Some((entry, &**report)),
+                _ => None,
+            })
+    }
+
+    /// The report of the step at which the run has failed.
+    pub fn failed_work(&self) -> Option<&WorkReport> {
+        self.failure()?;
+        let (_, report) = self
+            .work_reports()
+            .rfind(|(entry, _)| entry.step.starts_with(&self.last_step))?;
+        Some(report)
+    }
+
+    pub fn work_problem(&self) -> Option<&Problem> {
+        self.failed_work()?.problem.as_ref()
+    }
+
+    pub fn has_work_problem(&self, kind: ProblemKind) -> bool {
+        self.work_problem()
+            .is_some_and(|problem| problem.kind == kind)
+    }
+
+    pub fn sweep(&self) -> Option<&Sweep> {
+        self.work_reports()
+            .rev()
+            .find_map(|(_, report)| report.sweep.as_ref())
+    }
+
+    /// The fault and the message at which a sweep has failed.
+    pub fn describe_culprit(&self) -> Option<String> {
+        let sweep = self.sweep()?;
+        Some(sweep.describe(sweep.culprit?))
     }
 
     pub fn changes(&self) -> impl Iterator<Item = StateChange<'_>> {

@@ -15,6 +15,8 @@ use crate::timeline::Repetitions;
 /// A check that sends a further request at least this often is polling, and gets its answers.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const LEAST_POLLS: u64 = 3;
+/// The writers ask from the same place as the check. Each run may send a head and a body.
+const MESSAGES_OF_WRITE: u64 = 2;
 
 pub(in crate::explore) static ANSWERS: Rule = Rule {
     word: "answers",
@@ -36,6 +38,7 @@ fn applies(case: &Case<'_>) -> bool {
     let is_behind_entrance = match experiment.scenario.effect {
         // The restart of the server shows the same hangs as an early start.
         Effect::Replaces | Effect::Reorders => false,
+        Effect::Overloads | Effect::AtMessages(_) => false,
         // A delay adds up over round trips. That is a hang only if it is small, and the check is quick.
         Effect::SlowsLink if !experiment.is_long() || case.has_slow_check() => false,
         Effect::CutsLink | Effect::SlowsLink => cast.target.is_requested,
@@ -91,7 +94,8 @@ fn was_polling(trace: &Trace, measured: &Repetitions) -> bool {
         .repetitions(Phase::Health)
         .map_or(1, |usual| usual.runs);
     let usual_requests = trace.count_requests(Phase::Health) / u64::from(usual_runs.max(1));
-    let expected = usual_requests * u64::from(measured.runs);
+    let expected = usual_requests * u64::from(measured.runs)
+        + MESSAGES_OF_WRITE * trace.count_writes(Phase::Watch);
     let polls = trace.count_requests(Phase::Watch).saturating_sub(expected);
     let intervals = measured.slowest / POLL_INTERVAL.as_micros() as u64;
     polls >= intervals.max(LEAST_POLLS)

@@ -7,11 +7,13 @@ mod recovers;
 mod returns;
 pub(super) mod rule;
 mod stops;
+mod work;
 
 pub(super) use answers::ANSWERS;
 pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
 pub(super) use returns::list_crashed;
+pub(super) use work::KEEPS;
 
 use self::rule::Rule;
 
@@ -21,6 +23,9 @@ pub(super) static ALL: &[&Rule] = &[
     &fails_over::FAILS_OVER,
     &answers::ANSWERS,
     &stops::STOPS,
+    &work::KEEPS,
+    &work::ONCE,
+    &work::AGREES,
 ];
 
 pub(super) fn find(word: &str) -> Option<&'static Rule> {

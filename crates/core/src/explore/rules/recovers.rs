@@ -5,10 +5,12 @@ use std::time::Duration;
 use banquet_sdk::wording::time;
 
 use super::rule::{Breach, Case, Purpose, Rule};
+use super::work;
 use crate::explore::experiments::script::{Line, Phase, Script};
 use crate::explore::experiments::step::{Probe, Step};
 use crate::explore::lab::trace::{Trace, last_error, time_to_recover};
 use crate::explore::results::Severity;
+use crate::timeline::work::ProblemKind;
 
 /// The time for which the check must pass.
 const STEADY: Duration = Duration::from_secs(2);
@@ -70,6 +72,9 @@ fn write_probe(case: &Case<'_>) -> Probe {
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
+    if let Some(breach) = work::judge(case, trace, ProblemKind::Unavailable) {
+        return Some(breach);
+    }
     let event = case.experiment.describe();
     let window = time(case.window());
     let measured = trace.repetitions(Phase::Recovery);

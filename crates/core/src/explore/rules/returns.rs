@@ -37,7 +37,9 @@ fn add_steps(case: &Case<'_>, script: &mut Script) {
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
-    let event = case.experiment.describe();
+    let event = trace
+        .describe_culprit()
+        .unwrap_or_else(|| case.experiment.describe());
     let Some(failure) = trace.failure() else {
         let lasted = trace.time_of(Phase::Return);
         let message = format!(
@@ -57,6 +59,7 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
             format!("{member} {how}")
         }
         None if trace.failed_phase() == Some(Phase::Recovery) && has_own_result => return None,
+        None if trace.work_problem().is_some() => return None,
         None if failure.cause == Cause::Converge => "a converge fails".into(),
         None if members.is_empty() => "a member does not come back".into(),
         None => format!("{} did not become ready again", members.join(" and ")),

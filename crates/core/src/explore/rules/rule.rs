@@ -18,6 +18,8 @@ pub(in crate::explore) struct Rule {
     pub family: &'static str,
     /// Without one, its key takes only `true` and `false`.
     pub default_limit: Option<Duration>,
+    /// The rule whose limit counts if the file sets only that.
+    pub inherits_limit_of: Option<&'static Self>,
     /// A reproducer ends with the steps of this phase.
     pub phase: Phase,
     /// The worst that a breach can be.
@@ -39,6 +41,7 @@ impl Rule {
         key: "",
         family: "",
         default_limit: None,
+        inherits_limit_of: None,
         phase: Phase::Recovery,
         worst: Severity::Damage,
         is_about_service: false,
@@ -47,6 +50,10 @@ impl Rule {
         add_steps: |_, _| {},
         judge: |_, _| None,
     };
+
+    pub fn is_about_work(&self) -> bool {
+        self.phase == Phase::Audit
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +62,18 @@ pub(in crate::explore) enum Purpose {
     Search,
     /// The steps fail if the rule is broken this badly.
     Reproduce(Severity),
+}
+
+impl Purpose {
+    /// See [`Case::window`].
+    pub fn window(self, limit: Duration, patience: Duration) -> Duration {
+        match self {
+            Self::Search => Duration::from_secs((limit + patience).as_secs() / 2),
+            Self::Reproduce(Severity::Damage) => patience,
+            Self::Reproduce(Severity::Delay) => limit,
+        }
+        .max(limit)
+    }
 }
 
 /// One experiment, as one rule sees it.
@@ -82,12 +101,7 @@ impl Case<'_> {
     /// How long a step waits for a failure to end. The search leaves the second half of the patience to
     /// the confirmation.
     pub fn window(&self) -> Duration {
-        match self.purpose {
-            Purpose::Search => Duration::from_secs((self.limit + self.patience).as_secs() / 2),
-            Purpose::Reproduce(Severity::Damage) => self.patience,
-            Purpose::Reproduce(Severity::Delay) => self.limit,
-        }
-        .max(self.limit)
+        self.purpose.window(self.limit, self.patience)
     }
 
     pub fn has_slow_check(&self) -> bool {

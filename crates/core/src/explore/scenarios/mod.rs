@@ -1,8 +1,11 @@
 //! One file for each scenario. Of two experiments that are worth the same, the earlier one in [`ALL`] runs first.
 
+mod backlog;
 mod blocked;
+mod cold_start;
 mod cut;
 mod early_start;
+mod full_volume;
 mod host_crash;
 mod in_turn;
 mod isolate;
@@ -14,9 +17,11 @@ mod recreate;
 mod restart;
 mod silent_kill;
 mod slow;
+mod sweep;
 mod while_starting;
 
 pub(super) use new_address::NEW_ADDRESS;
+pub(super) use sweep::SWEEP_CUT;
 
 use super::experiments::experiment::Scenario;
 
@@ -38,6 +43,14 @@ pub(super) static ALL: &[&Scenario] = &[
     &in_turn::KILL_IN_TURN,
     &while_starting::KILL_WHILE_STARTING,
     &host_crash::HOST_CRASH,
+    &cold_start::COLD_START,
+    &backlog::BACKLOG,
+    &full_volume::FULL_VOLUME,
+    &full_volume::CRASH_ON_FULL_VOLUME,
+    &sweep::SWEEP_CUT,
+    &sweep::SWEEP_HOLD,
+    &sweep::SWEEP_CLIENT,
+    &sweep::SWEEP_SERVER,
 ];
 
 /// The words of the faults of members, or of links.
@@ -49,6 +62,12 @@ pub fn list_faults(of_links: bool) -> Vec<&'static str> {
         }
     }
     faults
+}
+
+/// Whether `fault` is tried only with `--write`.
+pub fn needs_work(fault: &str) -> bool {
+    ALL.iter()
+        .any(|scenario| scenario.fault == fault && scenario.needs_work())
 }
 
 #[cfg(test)]

@@ -95,6 +95,15 @@ fn measure_hang(slowest: u64, usual: u64) -> u64 {
     }
 }
 
+fn name_broken_rule(stage: &Stage, trace: &Trace) -> &'static str {
+    let damage = trace
+        .work_problem()
+        .filter(|problem| !problem.pieces.is_empty());
+    damage
+        .and_then(|problem| problem.kind.rule())
+        .unwrap_or(stage.promise.word)
+}
+
 pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let doubt = find_doubt(trace);
@@ -130,7 +139,7 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
         variation: "brief".into(),
         services: Vec::new(),
         broken: is_broken
-            .then(|| stage.promise.word.into())
+            .then(|| name_broken_rule(stage, trace).into())
             .into_iter()
             .collect(),
         delay: None,
@@ -140,6 +149,7 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
         noticed: first_failure.is_some(),
         restarted: trace.has_restarts(),
         survived: during.map(|runs| runs.passing_since.is_some()),
+        points: None,
         seconds: seconds(trace.took.as_micros() as u64),
     }
 }
@@ -172,6 +182,9 @@ pub(super) fn describe(
     let reason = reason.unwrap_or_default().trim_end_matches(['.', ':']);
     let window = time(author.window);
     let message = match (trace.last_phase(), failed) {
+        _ if let Some(problem) = trace.work_problem() => {
+            format!("After {event}, {}.", problem.summary)
+        }
         (Phase::Fault, Some(_)) => format!("During {event}, a request is lost."),
         (Phase::Fault, None) => format!("During {event}, {reason}."),
         (Phase::Recovery, Some(runs)) if runs.failures == runs.runs => {
@@ -188,7 +201,7 @@ pub(super) fn describe(
         .map(|error| format!("check | {error}"));
     let own_output = seen.output.list_new_of_last_round(usual_lines);
     let new_lines = own_output.quote_for_finding(&members);
-    let rule = stage.promise.word;
+    let rule = name_broken_rule(stage, trace);
     let fault = stage.fault;
     let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);
     Finding {
@@ -205,6 +218,11 @@ pub(super) fn describe(
         causes: members.iter().cloned().collect(),
         cumulative: false,
         doubt: None,
+        work: trace
+            .work_problem()
+            .map(|problem| problem.pieces.clone())
+            .unwrap_or_default(),
+        sweep: None,
         evidence: Evidence::default(),
         members,
     }

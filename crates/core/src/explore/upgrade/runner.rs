@@ -15,6 +15,7 @@ use crate::event::{Cause, Failure};
 use crate::explore::baseline;
 use crate::explore::copies::Copies;
 use crate::explore::experiments::script::Phase;
+use crate::explore::findings::contract::rule_out_page;
 use crate::explore::lab::copy::{Condition, Lab, Observation};
 use crate::explore::lab::output::Shapes;
 use crate::explore::results::{Trial, Upgrade};
@@ -253,6 +254,7 @@ impl<'a> Runner<'a> {
                     return Ok(false);
                 }
             };
+            rule_out_page(self.shared, lab, &self.author.writer, &seen.trace).await?;
             position = seen.trace.failure().is_none().then_some(index + 1);
             match find_doubt(&seen.trace) {
                 Some(doubt) if repeated.insert(index) => {

@@ -7,8 +7,12 @@ use banquet_sdk::wording::time;
 use super::promises::Promise;
 use crate::explore::experiments::script::{Line, Phase};
 use crate::explore::experiments::step::{Probe, Step};
+use crate::explore::experiments::work::Rate;
+use crate::explore::experiments::work_lines::surround_with_writers;
 use crate::explore::experiments::writer::Writer;
+use crate::explore::results::Severity;
 use crate::explore::rules::RECOVERS;
+use crate::explore::rules::rule::Purpose;
 
 /// The `round` of the steps that lead to a stage, and of its own.
 const EARLIER_ROUND: usize = 0;
@@ -133,11 +137,7 @@ impl<'a> Author<'a> {
     pub fn write(&self, earlier: &[Stage], stage: &Stage, is_reproducer: bool) -> Vec<Line> {
         let mut lines = self.write_lead(earlier);
         let factor = if is_reproducer { 2 } else { 1 };
-        let mut own = Vec::new();
-        if stage.traffic == Traffic::Strict || (stage.is_mixed && stage.checks[0] == Side::New) {
-            own.push(self.write_health());
-        }
-        own.extend(self.write_moves(stage, stage.traffic));
+        let mut own = self.write_moves(stage, stage.traffic);
         if stage.is_mixed {
             own.push(self.write_recovery(stage, self.count_runs(2), None));
             own.push(self.write_coexistence(stage, factor));
@@ -150,6 +150,15 @@ impl<'a> Author<'a> {
                 "No member crashes in a loop.",
                 wait,
             ));
+        }
+        let purpose = if is_reproducer {
+            Purpose::Reproduce(Severity::Damage)
+        } else {
+            Purpose::Search
+        };
+        surround_with_writers(&mut own, Rate::Fitted, self.writer.work_limits(purpose));
+        if stage.traffic == Traffic::Strict || (stage.is_mixed && stage.checks[0] == Side::New) {
+            own.insert(0, self.write_health());
         }
         lines.extend(own.into_iter().map(|line| Line {
             round: OWN_ROUND,

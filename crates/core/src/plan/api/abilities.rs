@@ -53,6 +53,19 @@ impl Abilities<'_> {
             .map_or(Ok(()), Err)
     }
 
+    pub fn require_fillable_volumes(&self) -> Result<(), Error> {
+        let Some(services) = self.driver.as_services() else {
+            let message = format!(
+                "driver {} has no volumes that it can make small",
+                self.member.driver.name
+            );
+            return Err(
+                Error::unsupported(message).hint("Use `fill` with the path of a small disk.")
+            );
+        };
+        services.require_fillable_volumes(&self.context())
+    }
+
     pub fn require_link(&self, fault: LinkFault) -> Result<(), Error> {
         let (name, driver) = (&self.member.name, &self.member.driver.name);
         if self.member.is_workstation(self.driver) {

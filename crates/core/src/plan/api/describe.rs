@@ -127,6 +127,8 @@ pub(crate) trait DescribeBlock: Send + Sync {
 #[derive(Default)]
 pub(crate) struct UserCommand<'a> {
     pub line: &'a str,
+    /// Other commands that the step runs in the same place.
+    pub further_lines: Vec<&'a str>,
     pub environment: Option<&'a BTreeMap<String, String>>,
     /// The texts that its output is compared with.
     pub expected: Vec<&'a str>,
@@ -150,6 +152,7 @@ impl<'a> UserCommand<'a> {
         let mut texts = vec![self.line];
         texts.extend(variables.map(String::as_str));
         texts.extend(&self.expected);
+        texts.extend(&self.further_lines);
         texts
     }
 }

@@ -9,6 +9,7 @@ mod faults;
 pub(crate) mod handles;
 mod lifecycle;
 mod machine;
+mod messages;
 pub(crate) mod power;
 mod releases;
 mod repetition;

@@ -11,6 +11,7 @@ mod https;
 pub(crate) mod probe;
 pub(crate) mod reports;
 pub(crate) mod run;
+pub(crate) mod sweep;
 pub(crate) mod wait;
 pub(crate) mod workload;
 
@@ -21,6 +22,7 @@ steps! {
     step heartbeat::HeartbeatStep;
     step probe::ProbeStep;
     step run::Run;
+    step sweep::SweepStep;
     step wait::Wait;
     step workload::WorkloadStep;
     // The example in CONTRIBUTING.md.

@@ -17,6 +17,8 @@ use crate::plan::tree::Cluster;
 use crate::step::clock::micros;
 use crate::step::entry::EncodeStep;
 use crate::step::*;
+use crate::steps::work::client::Client;
+use crate::steps::work::contract::{Contract, READ, REPAIR_TIME, WRITE};
 use crate::timeline::{Observed, Period, Repetitions};
 use crate::verdict::rules::statistics::Statistics;
 use crate::verdict::rules::steadiness::{Demands, Steadiness};
@@ -27,8 +29,10 @@ const SHOWN_LINES: usize = 5;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ProbeStep {
-    /// `None` stands for the earlier verifies.
+    /// Without this and `work`, the check is the earlier verifies.
     command: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    work: Option<WorkCheck>,
     demands: Demands,
     limit: Duration,
     interval: Duration,
@@ -37,6 +41,12 @@ pub(crate) struct ProbeStep {
     release: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_throughout: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct WorkCheck {
+    contract: Contract,
+    lag: Duration,
 }
 
 impl Declare for ProbeStep {
@@ -57,6 +67,10 @@ impl Declare for ProbeStep {
                 /// In place of `command`: the `verify` steps before the first fault, unless a later converge
                 /// changes their member.
                 verify: Flag, default "false";
+                WRITE;
+                READ;
+                /// With `write` and `read` in place of `command`: the time in which the id must appear.
+                lag: DURATION, default "30s";
                 /// A run that begins in this time may fail.
                 within: DURATION, default "0";
                 /// Number of runs in a row that must pass.
@@ -84,10 +98,15 @@ impl Declare for ProbeStep {
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
         draft.from = fields.text("from");
         let (command, verifies) = (fields.command("command"), fields.flag("verify"));
-        if command.is_some() == verifies || (verifies && draft.from.is_some()) {
+        let lag = fields.span("lag").unwrap_or(REPAIR_TIME);
+        let work = Contract::read(fields)?.map(|contract| WorkCheck { contract, lag });
+        let checks = [command.is_some(), work.is_some(), verifies];
+        if checks.into_iter().filter(|is_given| *is_given).count() != 1
+            || (verifies && draft.from.is_some())
+        {
             return Err(incomplete(
                 "`probe` needs exactly one check",
-                "write `command: …`, perhaps with `from`, or only `verify: true`",
+                "write `command: …` or `write` and `read`, perhaps with `from`, or only `verify: true`",
             ));
         }
         let demands = Demands {
@@ -104,7 +123,7 @@ impl Declare for ProbeStep {
             ));
         }
         let release = read_release(fields, "release");
-        if !release.is_empty() && (verifies || draft.from.is_some()) {
+        if !release.is_empty() && (command.is_none() || draft.from.is_some()) {
             return Err(incomplete(
                 "`release` is only for a command of the workstation",
                 "remove it: a member has its own release",
@@ -122,6 +141,7 @@ impl Declare for ProbeStep {
         }
         Ok(Self {
             command,
+            work,
             demands,
             release,
             is_throughout,
@@ -135,14 +155,13 @@ impl Declare for ProbeStep {
 
 impl Describe for ProbeStep {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
-        title.shorten(self.command.as_deref().unwrap_or("the verifiers"))
+        title.shorten(self.first_command().unwrap_or("the verifiers"))
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
         let from = planned.step.suite.as_deref().unwrap_or("the workstation");
         let check = self
-            .command
-            .as_ref()
+            .first_command()
             .map_or("the earlier `verify` steps".into(), |it| {
                 format!("`{it}` from {from}")
             });
@@ -163,7 +182,14 @@ impl Describe for ProbeStep {
     }
 
     fn expression_texts(&self) -> Vec<&str> {
-        Vec::from_iter(self.command.as_deref())
+        match self.command() {
+            Some(command) => command.texts(),
+            None => Vec::from_iter(self.command.as_deref()),
+        }
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        self.work.as_ref().map(|work| work.contract.to_command())
     }
 
     fn deciding_command(&self) -> Option<&str> {
@@ -176,9 +202,10 @@ impl Describe for ProbeStep {
 
     fn require(&self, requirements: &mut Requirements<'_>) {
         requirements.require_release(&self.release);
-        if requirements
-            .step
-            .is_some_and(|it| self.list_checks(it, requirements.cluster()).is_empty())
+        if self.work.is_none()
+            && requirements
+                .step
+                .is_some_and(|it| self.list_checks(it, requirements.cluster()).is_empty())
         {
             requirements.refuse_file(
                 "`probe` has no `verify` step to repeat".into(),
@@ -225,11 +252,44 @@ impl FailedRun {
     }
 }
 
+impl WorkCheck {
+    async fn run_once(
+        &self,
+        cx: StepContext<'_>,
+        client: &Client<'_>,
+        limit: Duration,
+    ) -> Result<Option<FailedRun>, Failure> {
+        let started = Instant::now();
+        if let Ok(is_done) = tokio::time::timeout(limit, client.write_and_await(self.lag)).await
+            && is_done?
+        {
+            return Ok(None);
+        }
+        cx.check_exits()?;
+        Ok(Some(FailedRun {
+            failure: Failure::verdict(Cause::Verify, client.book().explain_newest()),
+            exit_code: None,
+            last_lines: Vec::new(),
+            has_hung: started.elapsed() >= limit,
+        }))
+    }
+}
+
 #[async_trait]
 impl Execute for ProbeStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let mut record = Record::new(cx, Statistics::for_probe());
-        let result = self.repeat(cx, &mut record).await;
+        let result = match &self.work {
+            Some(work) => {
+                let client = cx
+                    .scope
+                    .limit(&cx.step.text, Client::open(cx, &work.contract))
+                    .await?;
+                let result = self.repeat(cx, &mut record, Some(&client)).await;
+                client.conclude(result.map_err(Into::into), None)
+            }
+            None => self.repeat(cx, &mut record, None).await,
+        };
         if record.statistics.sent() > 0 {
             record.report_summary().await;
         }
@@ -241,13 +301,18 @@ impl Execute for ProbeStep {
         checks
             .first()
             .map(|step| step.action.executor().viewpoint(cx.for_step(step)))
-            .unwrap_or_default()
+            .unwrap_or_else(|| cx.own_viewpoint())
     }
 }
 
 impl ProbeStep {
+    fn first_command(&self) -> Option<&str> {
+        let write = self.work.as_ref().map(|work| work.contract.write.as_str());
+        write.or(self.command.as_deref())
+    }
+
     fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Step> {
-        let Some(cluster) = cluster else {
+        let (Some(cluster), None) = (cluster, &self.work) else {
             return Vec::new();
         };
         let Some(command) = self.command.clone() else {
@@ -274,7 +339,12 @@ impl ProbeStep {
         }))]
     }
 
-    async fn repeat(&self, cx: StepContext<'_>, record: &mut Record<'_>) -> Result<(), Failure> {
+    async fn repeat(
+        &self,
+        cx: StepContext<'_>,
+        record: &mut Record<'_>,
+        client: Option<&Client<'_>>,
+    ) -> Result<(), Failure> {
         let (checks, evidence) = (
             self.list_checks(cx.step, cx.planned_cluster()),
             cx.evidence(),
@@ -285,7 +355,14 @@ impl ProbeStep {
             let began = evidence.clock().now();
             let early_end = steadiness.replace_after(began).map(Duration::from_micros);
             let limit = early_end.map_or(self.limit, |it| it.min(self.limit));
-            let failed = self.run_once(cx, &checks, limit).await?;
+            let failed = match client.zip(self.work.as_ref()) {
+                Some((client, work)) => {
+                    cx.scope
+                        .limit(&cx.step.text, work.run_once(cx, client, limit))
+                        .await?
+                }
+                None => self.run_once(cx, &checks, limit).await?,
+            };
             if limit < self.limit && failed.as_ref().is_some_and(|it| it.has_hung) {
                 continue;
             }

@@ -4,6 +4,7 @@ pub(crate) mod clock;
 pub(crate) mod custom;
 pub(crate) mod disk;
 pub(crate) mod fill;
+pub(crate) mod fill_volumes;
 pub(crate) mod heal;
 #[cfg(test)]
 pub(crate) mod hide;
@@ -21,6 +22,7 @@ steps! {
     fault custom::Custom;
     fault disk::Disk;
     fault fill::Fill;
+    fault fill_volumes::FillVolumes;
     fault stress::Stress;
     step heal::Heal;
     // The example in CONTRIBUTING.md.

@@ -36,7 +36,8 @@ impl Declare for Upgrade {
             wait: Flag, default "true";
             /// The jobs start when the services that do not wait for them are healthy, or else after this time.
             delay_jobs: DURATION;
-            /// Kills each job after this time, then after twice that, and so on, until it ends by itself.
+            /// Kills each job after this time, then after twice that, and so on, until it ends by itself. Once it
+            /// gets replies from another service, it is killed at each of these instead.
             interrupt_jobs: DURATION;
             /// The project's own command for the upgrade. It runs on the workstation, in the directory of the release.
             command: Text;

@@ -5,7 +5,7 @@
 //! workstation's kernel. The driver only supplies a [`Launcher`].
 
 mod record;
-mod table;
+pub(super) mod table;
 #[cfg(target_os = "linux")]
 mod trial;
 

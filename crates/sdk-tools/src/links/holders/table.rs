@@ -34,12 +34,12 @@ const LANE_DISTANCE: u16 = 0x100;
 const MARK_PREFIX: u32 = 0xba90_0000;
 
 /// A kernel may have only one of them.
-const QUEUE_STATEMENTS: [fn(u16) -> Expressions; 2] = [queue_with_xtables, queue_natively];
+pub const QUEUE_STATEMENTS: [fn(u16) -> Expressions; 2] = [queue_with_xtables, queue_natively];
 
 const META_MARK: u32 = 3;
 const DELETE_CHAIN: u8 = 5;
-const META_INPUT_INTERFACE: u32 = 4;
-const LOOPBACK: u32 = 1;
+pub const META_INPUT_INTERFACE: u32 = 4;
+pub const LOOPBACK: u32 = 1;
 const QUEUE_VERDICT: u16 = 0x301;
 /// Asks nft_compat for an extension of iptables.
 const GET_EXTENSION: u16 = 0xb00;

@@ -5,11 +5,12 @@
 //! `policy` decides what is copied, and `sharing` describes the rest. `requests` lists what the services
 //! mount, and `placement` finds a place for each copy: a volume, or a directory of the `workstation`. It
 //! fills that with `transfer`, and runs the `check`. `copies` is the record, with which `rewrite` leads
-//! the mounts to the copies.
+//! the mounts to the copies. `memory` keeps a volume that is to be filled off the disk.
 
 mod check;
 pub mod copies;
 pub mod file_helper;
+pub mod memory;
 pub mod placement;
 pub mod policy;
 mod requests;

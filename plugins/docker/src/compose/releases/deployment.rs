@@ -8,6 +8,7 @@ use banquet_sdk_tools::compose::{Lifetime, Outline, Service};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::interruption::interrupt;
 use super::jobs;
 use super::target::Target;
 use crate::compose::health::{Subject, settle};
@@ -173,7 +174,7 @@ impl Deployment<'_> {
                     .extract_if(.., |subject| needed.contains(&subject.suite))
                     .collect();
                 self.up(&earlier, &[], true).await?;
-                if !jobs::interrupt(&self.stack, job, step).await? {
+                if !interrupt(&self.stack, &self.model, job, step).await? {
                     if !options.waits {
                         return Ok(());
                     }

@@ -4,6 +4,7 @@
 #[cfg(all(test, target_os = "linux"))]
 mod effect_tests;
 mod holders;
+mod tap;
 
 use std::io;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use crate::networks::reach::Destination;
 use crate::networks::{addresses, namespace};
 use holders::HolderContainers;
 pub use holders::check_holders;
+pub use tap::start_tap;
 
 /// Why containers with these settings cannot have this fault.
 pub fn lacks(settings: &Settings, fault: LinkFault) -> Option<Error> {

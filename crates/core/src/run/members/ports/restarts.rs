@@ -40,7 +40,13 @@ pub(super) async fn may_overlap_restart(
     accepts_requests: bool,
     scope: &Scope,
 ) -> bool {
-    if is_beside(job, &scope.step, may_restart) {
+    let own = job
+        .task
+        .cluster
+        .as_ref()
+        .and_then(|cluster| cluster.node_at(&scope.step));
+    let sets_faults = matches!(own, Some(StepNode::Step(step)) if step.form().sets_faults);
+    if sets_faults || is_beside(job, &scope.step, may_restart) {
         return true;
     }
     let search = || async {

@@ -1,4 +1,5 @@
 //! `workload`: a `client` prints its operations, the `reader` keeps them, and `check` judges them.
+//! With the commands `write` and `read`, the `writers` are both the client and the check.
 
 mod check;
 mod client;
@@ -6,6 +7,7 @@ mod decoder;
 mod durability;
 mod reader;
 mod recovery;
+mod writers;
 
 use std::time::Duration;
 
@@ -17,9 +19,11 @@ use tokio::sync::mpsc;
 
 use crate::matrix::{Checker, Workload};
 use crate::step::*;
+use crate::steps::work::contract::{AGREES, KEEPS, LIMIT, ONCE, READ, RECOVERS, WRITE};
 use crate::timeline::Observed;
 use crate::verdict::rules::workload::Operations;
 use reader::{Reader, WAITING};
+use writers::Writers;
 
 pub(crate) struct WorkloadStep {
     pub workload: Workload,
@@ -32,6 +36,9 @@ pub(crate) struct AddedKeys {
     max_outage: Option<Duration>,
     /// The level of `list-append`. `Workload::check` then has the [`equivalent_command`].
     isolation: Option<Isolation>,
+    /// If it is set, `Workload::command` has the command `write`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    writers: Option<Writers>,
 }
 
 /// The check that is applied to the history.
@@ -49,7 +56,8 @@ const LIST_APPEND: Key = Key::new(
 impl Declare for WorkloadStep {
     const FORM: Form = Form {
         meaning: "Runs a client that prints its operations, and checks this history with `set`, \
-                  `counter`, `queue`, `register`, `{list-append: LEVEL}` or `{command: …}`. In `during`, it ends with the steps.",
+                  `counter`, `queue`, `register`, `{list-append: LEVEL}` or `{command: …}`. With `write` and \
+                  `read` it needs no client, and finds work that is lost, doubled or half done. In `during`, it ends with the steps.",
         example: "- during:\n    workload: {command: ./writer, from: web1}\n    check: set\n  steps:\n  - reboot db",
         plugins: &[Kind::Transport],
         group: "heartbeat",
@@ -71,13 +79,15 @@ impl Declare for WorkloadStep {
     };
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let (workload, isolation) = read_workload(fields)?;
+        let writers = Writers::read(fields, draft.is_beside)?;
+        let (workload, isolation) = read_workload(fields, writers.as_ref())?;
         draft.from = fields.text("from");
         draft.remove_common_limit();
         Ok(Self {
             workload,
             added: AddedKeys {
                 max_outage: fields.duration("max_outage"),
+                writers,
                 isolation,
             },
         })
@@ -90,6 +100,9 @@ impl Describe for WorkloadStep {
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        if let Some(writers) = &self.added.writers {
+            return vec![writers.contract.describe(planned.step)];
+        }
         let check = match self.judge() {
             Judge::BuiltIn(Model::ListAppend(level)) => &format!("list-append: {}", level.name()),
             Judge::BuiltIn(check) => check.name(),
@@ -110,7 +123,7 @@ impl Describe for WorkloadStep {
     fn expression_texts(&self) -> Vec<&str> {
         match self.judge() {
             Judge::Command(check) => vec![&self.workload.command, check],
-            Judge::BuiltIn(_) => vec![&self.workload.command],
+            Judge::BuiltIn(_) => self.command().unwrap_or_default().texts(),
         }
     }
 
@@ -126,7 +139,10 @@ impl Describe for WorkloadStep {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        Some(UserCommand::new(&self.workload.command))
+        Some(match &self.added.writers {
+            Some(writers) => writers.contract.to_command(),
+            None => UserCommand::new(&self.workload.command),
+        })
     }
 
     fn deciding_command(&self) -> Option<&str> {
@@ -146,7 +162,19 @@ impl Describe for WorkloadStep {
 impl Execute for WorkloadStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (scope, evidence) = (cx.scope, cx.evidence());
-        let (reader, was_terminated) = self.record_history(cx).await?;
+        let operations = Operations::new(
+            self.added.max_outage.map(clock::micros),
+            self.deciding_command().is_some(),
+        );
+        let mut reader = Reader::new(cx, operations)?;
+        let mut was_terminated = false;
+        let mut own_result = None;
+        match &self.added.writers {
+            Some(writers) => {
+                own_result = Some(writers.run(cx, &mut reader, self.workload.grace).await?)
+            }
+            None => was_terminated = self.record_history(cx, &mut reader).await?,
+        }
         // The steps still wait if the client has ended without an `ok`.
         scope.fault_is_set();
         let availability = check::availability(cx, &reader);
@@ -157,7 +185,10 @@ impl Execute for WorkloadStep {
             enough.over.cancelled().await;
         }
         let (began, timing) = (reader.began, Timing::Continuous(reader.met_faults()));
-        let result = self.check_history(cx, reader).await;
+        let result = match own_result {
+            Some(result) => result,
+            None => self.check_history(cx, reader).await,
+        };
         let result = result
             .and(availability)
             .map(|it| evidence.record(Observed::Availability(Box::new(it))));
@@ -194,8 +225,12 @@ impl WorkloadStep {
         }
     }
 
-    /// Runs the client to its end. Also returns whether it needed SIGTERM.
-    async fn record_history<'a>(&self, cx: StepContext<'a>) -> Result<(Reader<'a>, bool), Failure> {
+    /// Runs the client to its end. Returns whether it needed SIGTERM.
+    async fn record_history(
+        &self,
+        cx: StepContext<'_>,
+        reader: &mut Reader<'_>,
+    ) -> Result<bool, Failure> {
         let (workload, scope, clock) = (&self.workload, cx.scope, cx.evidence().clock());
         if cx.member().is_none() {
             os::needs_unix(
@@ -212,11 +247,6 @@ impl WorkloadStep {
         let command = cx.expand_command(&workload.command)?;
         let runner = cx.dialer().open_runner(cx.member(), scope).await?;
         let command = runner.prepare(&command)?;
-        let operations = Operations::new(
-            self.added.max_outage.map(clock::micros),
-            self.deciding_command().is_some(),
-        );
-        let mut reader = Reader::new(cx, operations)?;
         let end = reader.recovery.end_of_input.clone();
         let (sender, lines) = mpsc::channel(WAITING);
         // The output of a client that has failed is still read to its end.
@@ -225,7 +255,7 @@ impl WorkloadStep {
         let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);
         let finished = reader.finish().await;
         let was_terminated = ran?;
-        finished.map(|()| (reader, was_terminated))
+        finished.map(|()| was_terminated)
     }
 
     async fn check_history(&self, cx: StepContext<'_>, reader: Reader<'_>) -> Result<(), Failure> {
@@ -253,7 +283,7 @@ impl WorkloadStep {
 
 const KEYS: &[Key] = keys! {
     /// The command, for a shell. It should end when its standard input ends.
-    command: Text, required;
+    command: Text;
     /// The suite that runs it.
     from: Text, default "the workstation";
     /// Time from the end of its input to SIGTERM, and from there to a failure.
@@ -262,21 +292,39 @@ const KEYS: &[Key] = keys! {
     max_outage: DURATION, default "any";
     /// Time limit of the check.
     check_timeout: DURATION, default "60s";
+    WRITE;
+    READ;
+    /// Time between two runs of `write`. Up to eight run at once.
+    every: DURATION, default "100ms to 500ms around each step, and more while nothing changes";
+    /// The most runs of `write`.
+    count: Count, default "10, or any number in `during`";
+    LIMIT;
+    KEEPS;
+    ONCE;
+    AGREES;
+    RECOVERS;
 };
 
 fn equivalent_command(level: Isolation) -> String {
     format!("kitchen check --isolation {} -", level.name())
 }
 
-fn read_workload(fields: &mut Fields<'_, '_>) -> Result<(Workload, Option<Isolation>), Incomplete> {
-    let command = fields.command("command").ok_or_else(|| {
+fn read_workload(
+    fields: &mut Fields<'_, '_>,
+    writers: Option<&Writers>,
+) -> Result<(Workload, Option<Isolation>), Incomplete> {
+    let write = writers.map(|writers| writers.contract.write.clone());
+    let command = write.or_else(|| fields.command("command")).ok_or_else(|| {
         incomplete(
             "a workload without a `command`",
-            "write `workload: {command: COMMAND}`",
+            "write `workload: {command: COMMAND}`, or `workload: {write: COMMAND, read: COMMAND}`",
         )
     })?;
     let grace = fields.span("grace").unwrap_or(Duration::from_secs(10));
-    let (check, isolation) = read_check(fields)?;
+    let (check, isolation) = match writers {
+        Some(_) => (Checker::BuiltIn(Check::Set), None),
+        None => read_check(fields)?,
+    };
     let check_timeout = fields
         .span("check_timeout")
         .unwrap_or(Duration::from_secs(60));

@@ -1,0 +1,51 @@
+//! `keeps`, `once` and `agrees`: the work of `--write` is not lost, doubled or half done. Its steps apply these rules.
+
+use std::time::Duration;
+
+use super::rule::{Breach, Case, Rule};
+use crate::explore::experiments::script::Phase;
+use crate::explore::lab::trace::Trace;
+use crate::timeline::work::ProblemKind;
+
+const REPAIR_TIME: Duration = Duration::from_secs(30);
+
+pub(in crate::explore) static KEEPS: Rule = Rule {
+    word: "keeps",
+    key: "keeps",
+    family: "keeps",
+    default_limit: Some(REPAIR_TIME),
+    phase: Phase::Audit,
+    judge: |case, trace| judge(case, trace, ProblemKind::Lost),
+    ..Rule::BASE
+};
+
+pub(in crate::explore) static ONCE: Rule = Rule {
+    word: "once",
+    key: "once",
+    family: "once",
+    default_limit: Some(Duration::from_secs(1)),
+    phase: Phase::Audit,
+    judge: |case, trace| judge(case, trace, ProblemKind::Doubled),
+    ..Rule::BASE
+};
+
+pub(in crate::explore) static AGREES: Rule = Rule {
+    word: "agrees",
+    key: "agrees",
+    family: "keeps",
+    default_limit: Some(REPAIR_TIME),
+    inherits_limit_of: Some(&KEEPS),
+    phase: Phase::Audit,
+    judge: |case, trace| judge(case, trace, ProblemKind::HalfDone),
+    ..Rule::BASE
+};
+
+pub(super) fn judge(case: &Case<'_>, trace: &Trace, kind: ProblemKind) -> Option<Breach> {
+    let problem = trace
+        .work_problem()
+        .filter(|problem| problem.kind == kind)?;
+    let event = trace
+        .describe_culprit()
+        .unwrap_or_else(|| case.experiment.describe());
+    Some(case.unfinished(format!("After {event}, {}.", problem.summary)))
+}

@@ -1,0 +1,35 @@
+//! A service returns to hundreds of pieces of work that have piled up, while more arrive.
+
+use std::time::Duration;
+
+use super::restart::RESTART;
+use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario, Writers};
+use crate::explore::experiments::script::Script;
+use crate::explore::experiments::step::Step;
+use crate::explore::experiments::survey::Survey;
+use crate::explore::experiments::target::Cast;
+
+const LOAD_AFTER_RETURN: Duration = Duration::from_secs(4);
+
+pub(in crate::explore) static BACKLOG: Scenario = Scenario {
+    fault: "backlog",
+    describe: |cast, _| format!("the return of {} to a large backlog", cast.target),
+    casts: Survey::inner_services,
+    steps,
+    effect: Effect::Overloads,
+    length: Duration::from_secs(14),
+    cost: Duration::from_secs(15),
+    hazards: &[Hazard::Own("backlog")],
+    worth: 5.0,
+    milder: |cast| vec![RESTART.on(&cast.target)],
+    writers: Writers::Burst,
+    ..Scenario::BASE
+};
+
+fn steps(cast: &Cast, _: Form) -> Script {
+    let members = cast.target.in_step();
+    Script::new(
+        [Step::Stop(members.clone())],
+        [Step::Start(members), Step::Sleep(LOAD_AFTER_RETURN)],
+    )
+}

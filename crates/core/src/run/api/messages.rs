@@ -1,0 +1,45 @@
+//! Gives a step access to the single messages of a member.
+
+use std::net::IpAddr;
+
+use banquet_sdk_tools::addresses::parse_address;
+use banquet_sdk_tools::links::tap::Tap;
+
+use super::handles::Machine;
+use crate::outcome::Failure;
+use crate::run::engine::context::quiet_context;
+
+impl Machine<'_> {
+    /// `None` if the member is off, shares the network of another, or has a driver without taps.
+    pub async fn open_tap(&self) -> Result<Option<Tap>, Failure> {
+        let driver = self.driver()?;
+        let Some(control) = driver.as_link_control() else {
+            return Ok(None);
+        };
+        let cx = quiet_context(self.job, self.member);
+        match control.start_tap(&cx, &self.member.state()).await? {
+            Some(stream) => Ok(Some(Tap::open(stream).await?)),
+            None => Ok(None),
+        }
+    }
+
+    /// The addresses that it has now. Empty if it is off, or is just restarting.
+    pub async fn list_addresses(&self) -> Vec<IpAddr> {
+        let state = self.member.state();
+        let driver = self.driver().ok();
+        let Some(control) = driver.as_ref().and_then(|driver| driver.as_link_control()) else {
+            return state
+                .address()
+                .and_then(parse_address)
+                .into_iter()
+                .collect();
+        };
+        match control
+            .interfaces(&quiet_context(self.job, self.member), &state)
+            .await
+        {
+            Ok(Some(interfaces)) => [interfaces.assigned, interfaces.listed].concat(),
+            _ => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! `sweep`: one fault at each message of a piece of work.
+//!
+//! The `network` reports the messages of all members. `naming` gives each one names that stay the same from one piece
+//! of work to the next, the `recording` collects them from clean runs, and `points` keeps the stable ones. The `trials`
+//! then set each fault at each of these.
+
+mod naming;
+mod network;
+mod points;
+mod recording;
+mod trials;
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::matrix::steps::names::meant;
+use crate::plan::and_more;
+use crate::step::*;
+use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::contract::{
+    AGREES, Contract, KEEPS, LIMIT, ONCE, READ, RECOVERS, Rules, WRITE,
+};
+use crate::timeline::Observed;
+use crate::timeline::work::{MessageFault, Sweep};
+use network::{Network, Selection};
+use trials::{Program, Trials};
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SweepStep {
+    contract: Contract,
+    program: Program,
+    /// Suites, patterns and roles. Empty for all.
+    clients: Vec<String>,
+    servers: Vec<String>,
+}
+
+impl Declare for SweepStep {
+    const FORM: Form = Form {
+        meaning: "Learns the messages of one piece of work, and then sets each fault at each of them. It fails if \
+                  work is lost, doubled or half done, and if it reaches no message.",
+        example: "- sweep: {write: ./order, read: ./list-orders, clients: web1, servers: db, faults: [cut]}",
+        plugins: &[Kind::Transport],
+        block_keys: keys! {
+            /// Sets a fault at each message of a piece of work.
+            sweep: Named("Sweep", &Object(keys! {
+                WRITE;
+                READ;
+                /// The suite that runs these commands. It is never killed.
+                from: Text, default "the workstation";
+                /// Some of `cut`, `hold`, `kill-client` and `kill-server`.
+                faults: NAMES, default "all four";
+                /// Only the connections that these members open get faults.
+                clients: NAMES, default "all, and the command `write`";
+                /// Only the connections to these members get faults.
+                servers: NAMES, default "all";
+                /// The longest time for which `hold` waits for the client to give up.
+                hold: DURATION, default "10s";
+                /// No fault begins after this time. The remaining ones are listed as not covered.
+                budget: DURATION, default "no limit";
+                LIMIT;
+                KEEPS;
+                ONCE;
+                AGREES;
+                RECOVERS;
+            }));
+        },
+        group: "disruption",
+        never_reused: Some("each run learns the messages anew"),
+        sets_faults: true,
+        outlasts_machines: true,
+        ..Form::check("sweep: {…}")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        if draft.is_beside {
+            return Err(incomplete(
+                "`sweep` would be cut short in `during`",
+                "write it below `steps`",
+            ));
+        }
+        draft.from = fields.text("from");
+        Ok(Self {
+            contract: Contract::read(fields)?.ok_or_else(Contract::explain_absence)?,
+            clients: fields.words("clients").unwrap_or_default(),
+            servers: fields.words("servers").unwrap_or_default(),
+            program: Program {
+                faults: read_faults(fields)?,
+                rules: Rules::read(fields),
+                hold: fields.span("hold").unwrap_or(Duration::from_secs(10)),
+                budget: fields.span("budget"),
+            },
+        })
+    }
+}
+
+fn read_faults(fields: &mut Fields<'_, '_>) -> Result<Vec<MessageFault>, Incomplete> {
+    const HELP: &str = "choose from cut, hold, kill-client and kill-server";
+    let find = |word: &String| {
+        let fault = MessageFault::ALL
+            .into_iter()
+            .find(|fault| fault.word() == word);
+        fault.ok_or_else(|| incomplete(format!("`{word}` is not a fault of `sweep`"), HELP))
+    };
+    match fields.words("faults") {
+        None => Ok(MessageFault::ALL.into()),
+        Some(words) if words.is_empty() => Err(incomplete("`faults` is empty", HELP)),
+        Some(words) => words.iter().map(find).collect(),
+    }
+}
+
+impl Describe for SweepStep {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        title.shorten(&self.contract.write)
+    }
+
+    fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let faults: Vec<&str> = self
+            .program
+            .faults
+            .iter()
+            .map(|fault| fault.word())
+            .collect();
+        let side = |names: &[String]| {
+            if names.is_empty() {
+                "all".into()
+            } else {
+                names.join(" ")
+            }
+        };
+        vec![
+            self.contract.describe(planned.step),
+            format!(
+                "{} at each message of {} > {}",
+                faults.join(", "),
+                side(&self.clients),
+                side(&self.servers)
+            ),
+        ]
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        self.contract.to_command().texts()
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        Some(self.contract.to_command())
+    }
+
+    fn deciding_command(&self) -> Option<&str> {
+        None
+    }
+
+    fn question(&self, _: Option<&Instance>) -> String {
+        String::new()
+    }
+
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        let Some(cluster) = requirements.cluster() else {
+            return;
+        };
+        let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
+        for name in self.clients.iter().chain(&self.servers) {
+            if meant(name, &members).is_empty() {
+                let suites: Vec<&str> =
+                    members.iter().map(|member| member.suite.as_str()).collect();
+                return requirements.refuse_file(
+                    format!("`sweep`: `{name}` is neither a member nor a role"),
+                    &format!("The members are: {}.", suites.join(", ")),
+                );
+            }
+        }
+        let selection = Selection::new(&self.clients, &self.servers, &members);
+        for member in members
+            .iter()
+            .filter(|member| selection.has_server(&member.suite))
+        {
+            let name = &member.driver.name;
+            let Ok(driver) = requirements.registry().driver(name) else {
+                continue;
+            };
+            let error = match driver.as_link_control().filter(|control| control.has_taps()) {
+                Some(control) => control.lacks_rules(&requirements.context(member, Kind::Driver)),
+                None => Some(
+                    Error::unsupported(format!("`sweep`: driver {name} cannot see single messages"))
+                        .hint("Use the driver sandbox, docker or compose, or name only such members in `servers`."),
+                ),
+            };
+            if let Some(error) = error {
+                requirements.refuse(error);
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Execute for SweepStep {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let client = Client::open(cx, &self.contract).await?;
+        let mut network = Network::new(cx, &self.clients, &self.servers);
+        let mut report = Sweep::default();
+        let result = self.sweep(cx, &client, &mut network, &mut report).await;
+        network.taps.close().await;
+        if result.is_ok() {
+            report_pass(cx, &client, &report).await;
+        }
+        let result = client.conclude(result, Some(report));
+        result.inspect_err(|failure| cx.scope.capture(None, &failure.message))
+    }
+}
+
+impl SweepStep {
+    async fn sweep<'a>(
+        &self,
+        cx: StepContext<'a>,
+        client: &Client<'a>,
+        network: &mut Network<'a>,
+        report: &mut Sweep,
+    ) -> Result<(), WorkError> {
+        let recording = recording::record(client, network, self.program.rules).await?;
+        Trials {
+            cx,
+            client,
+            network,
+            report,
+            recording: &recording,
+            program: &self.program,
+        }
+        .run()
+        .await
+    }
+}
+
+async fn report_pass(cx: StepContext<'_>, client: &Client<'_>, report: &Sweep) {
+    cx.report().note(client.describe_pass()).await;
+    for gap in &report.gaps {
+        cx.report().note(format!("not covered: {gap}")).await;
+    }
+    if let Some(first) = report.gaps.first() {
+        cx.evidence().record(Observed::FaultIneffective {
+            message: format!("the sweep has not covered everything: {first}{}", and_more(report.gaps.len() - 1)),
+            help: "Let each `write` take the same way through the cluster, or leave that link out with `clients` and `servers`.".into(),
+        });
+    }
+}

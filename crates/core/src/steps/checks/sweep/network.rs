@@ -1,0 +1,194 @@
+//! The taps of a sweep, and the members behind the addresses that they report.
+
+use std::collections::{BTreeSet, HashMap};
+use std::net::IpAddr;
+
+use banquet_sdk_tools::links::tap::{Message, Mode, Report, Taps};
+use banquet_sdk_tools::tasks::join_all;
+
+use super::naming::{Link, Sighting};
+use crate::matrix::steps::names::{meant, stem};
+use crate::step::*;
+use crate::timeline::work::WRITER;
+
+/// The suites whose connections get faults. `None` stands for all.
+pub(super) struct Selection {
+    clients: Option<BTreeSet<String>>,
+    servers: Option<BTreeSet<String>>,
+}
+
+impl Selection {
+    pub fn new(clients: &[String], servers: &[String], members: &[&Instance]) -> Self {
+        let resolve = |names: &[String]| {
+            let suites = names.iter().flat_map(|name| meant(name, members));
+            (!names.is_empty()).then(|| suites.map(String::from).collect())
+        };
+        Self {
+            clients: resolve(clients),
+            servers: resolve(servers),
+        }
+    }
+
+    pub fn has_server(&self, suite: &str) -> bool {
+        self.servers
+            .as_ref()
+            .is_none_or(|servers| servers.contains(suite))
+    }
+
+    fn has_client(&self, suite: &str) -> bool {
+        self.clients
+            .as_ref()
+            .is_none_or(|clients| clients.contains(suite))
+    }
+}
+
+pub(super) struct Network<'a> {
+    pub taps: Taps,
+    machines: Vec<Machine<'a>>,
+    selection: Selection,
+    /// The suite that runs the commands.
+    from: Option<&'a str>,
+    /// The suites that should have a tap.
+    tapped: BTreeSet<String>,
+    owners: HashMap<IpAddr, String>,
+}
+
+impl<'a> Network<'a> {
+    pub fn new(cx: StepContext<'a>, clients: &[String], servers: &[String]) -> Self {
+        let members = cx
+            .planned_cluster()
+            .into_iter()
+            .flat_map(|cluster| &cluster.members);
+        let members: Vec<&Instance> = members.map(AsRef::as_ref).collect();
+        let machines = members
+            .iter()
+            .filter_map(|member| cx.cluster().machine_named(&member.name));
+        Self {
+            taps: Taps::default(),
+            machines: machines.filter(|machine| machine.member.lives()).collect(),
+            selection: Selection::new(clients, servers, &members),
+            from: cx.step.suite.as_deref(),
+            tapped: members.iter().map(|member| member.suite.clone()).collect(),
+            owners: HashMap::new(),
+        }
+    }
+
+    pub fn member(&self, suite: &str) -> Option<&'a Member> {
+        let mut members = self.machines.iter().map(|machine| machine.member);
+        members.find(|member| member.instance.suite == suite)
+    }
+
+    /// Taps all members, so that the diagram shows the whole request.
+    pub async fn open(&mut self) -> Result<(), Failure> {
+        self.start_missing_taps().await?;
+        self.tapped.retain(|suite| self.taps.contains(suite));
+        self.refresh_addresses().await;
+        Ok(())
+    }
+
+    /// Ends the taps of all members but those of these services.
+    pub fn keep_taps_of(&mut self, services: &BTreeSet<&str>) {
+        for suite in self.tapped.clone() {
+            if !services.contains(self.name_service(&suite)) {
+                self.tapped.remove(&suite);
+                self.taps.remove(&suite);
+            }
+        }
+    }
+
+    async fn start_missing_taps(&mut self) -> Result<(), Failure> {
+        let mut suites = Vec::new();
+        let mut openings = Vec::new();
+        for machine in &self.machines {
+            let suite = &machine.instance().suite;
+            if self.tapped.contains(suite) && !self.taps.contains(suite) {
+                suites.push(suite);
+                openings.push(machine.open_tap());
+            }
+        }
+        let mut result = Ok(());
+        for (suite, opened) in suites.into_iter().zip(join_all(openings).await) {
+            match opened {
+                Ok(Some(tap)) => self.taps.insert(suite.clone(), tap),
+                Err(failure) if self.selection.has_server(suite) => {
+                    result = Err(failure.prefixed(format!("watch the messages of {suite}")))
+                }
+                _ => {}
+            }
+        }
+        result
+    }
+
+    pub async fn refresh_addresses(&mut self) {
+        let listings: Vec<_> = self.machines.iter().map(Machine::list_addresses).collect();
+        for (machine, addresses) in self.machines.iter().zip(join_all(listings).await) {
+            for address in addresses {
+                self.owners
+                    .insert(address, machine.instance().suite.clone());
+            }
+        }
+    }
+
+    /// Lets the members of `service` ask about each message. Those that have restarted get a new tap.
+    pub async fn begin_asking(&mut self, id: &str, service: &str) {
+        let mut asked = self.tapped.clone();
+        asked.retain(|suite| self.name_service(suite) == service);
+        let mode_of = |suite: &str| {
+            if asked.contains(suite) {
+                Mode::Ask
+            } else {
+                Mode::Rest
+            }
+        };
+        // The messages of a member that cannot be tapped now are not reached, and the sweep says that.
+        let _ = self.start_missing_taps().await;
+        self.taps.begin(id, mode_of).await;
+    }
+
+    pub async fn rest(&mut self) {
+        self.taps.begin("", |_| Mode::Rest).await;
+    }
+
+    /// It is safe to cancel, and the caller sets the deadline.
+    pub async fn next_message(&mut self) -> Sighting {
+        loop {
+            if let (server, Report::Message(message)) = self.taps.next_report().await {
+                return self.identify(server, message);
+            }
+        }
+    }
+
+    fn identify(&self, server: String, message: Message) -> Sighting {
+        let client = self
+            .owners
+            .get(&message.client)
+            .map_or(WRITER, String::as_str);
+        let may_kill = |suite: &str| suite != WRITER && self.from != Some(suite);
+        let link = Link {
+            client: self.name_service(client).into(),
+            server: self.name_service(&server).into(),
+            is_selected: self.selection.has_client(client) && self.selection.has_server(&server),
+            may_kill_client: may_kill(client),
+            may_kill_server: may_kill(&server),
+        };
+        Sighting {
+            link,
+            client: client.into(),
+            server,
+            message,
+        }
+    }
+
+    /// Any replica can get the next request, so `web1` and `web2` count as `web`.
+    fn name_service<'s>(&self, suite: &'s str) -> &'s str {
+        let mut suites = self
+            .machines
+            .iter()
+            .map(|machine| &machine.instance().suite);
+        if suites.any(|other| other != suite && stem(other) == stem(suite)) {
+            stem(suite)
+        } else {
+            suite
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! The built-in client of a workload, which runs `write` again and again, and prints the history of a set.
+
+use std::time::Duration;
+
+use banquet_sdk::{Line, Stream};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::reader::{Reader, WAITING};
+use crate::step::*;
+use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::contract::{Contract, Rules};
+
+/// Some writes hang during a fault, and the others must still meet its end.
+const MAX_OPEN_WRITES: usize = 8;
+const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
+const LONGEST_INTERVAL: Duration = Duration::from_millis(500);
+/// Without `every`, the pause after an acknowledged write is this part of the time since the last step began or ended.
+/// A long outage of a worker then leaves about thirty jobs, and not a backlog that looks like a slow recovery.
+const SLOWDOWN: u32 = 6;
+/// The number of writes of a workload that has no steps beside it.
+const DEFAULT_COUNT: usize = 10;
+
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(super) struct Writers {
+    pub contract: Contract,
+    rules: Rules,
+    every: Option<Duration>,
+    count: Option<usize>,
+}
+
+impl Writers {
+    pub fn read(fields: &mut Fields<'_, '_>, is_beside: bool) -> Result<Option<Self>, Incomplete> {
+        let Some(contract) = Contract::read(fields)? else {
+            return Ok(None);
+        };
+        if fields.take("command").or(fields.take("check")).is_some() {
+            return Err(incomplete(
+                "`write` and `read` take the place of `command` and `check`",
+                "keep one of the two pairs",
+            ));
+        }
+        let count = fields.number("count");
+        if count == Some(0) {
+            return Err(incomplete(
+                "`count` must be 1 or more, and is 0",
+                "write `count: 10`",
+            ));
+        }
+        // Growing pauses would hide an outage.
+        let steady = fields.take("max_outage").map(|_| SHORTEST_INTERVAL);
+        Ok(Some(Self {
+            contract,
+            rules: Rules::read(fields),
+            every: fields.span("every").or(steady),
+            count: count.or((!is_beside).then_some(DEFAULT_COUNT)),
+        }))
+    }
+
+    /// Gives the history to `reader`. The inner result is that of the rules.
+    pub async fn run(
+        &self,
+        cx: StepContext<'_>,
+        reader: &mut Reader<'_>,
+        grace: Duration,
+    ) -> Result<Result<(), Failure>, Failure> {
+        let client = Client::open(cx, &self.contract).await?;
+        let began = Instant::now();
+        if let Err(error) = client.begin(self.rules).await {
+            return client.conclude(Err(error), None).map(Ok);
+        }
+        let (history, lines) = mpsc::channel(WAITING);
+        let writing = Writing {
+            cx,
+            writers: self,
+            client: &client,
+            history,
+            end_of_input: reader.recovery.end_of_input.clone(),
+            grace,
+            usual_time: began.elapsed(),
+        };
+        let (result, ()) = tokio::try_join!(writing.run().map(Ok), reader.read(lines, cx.scope))?;
+        reader.finish().await?;
+        if result.is_ok() {
+            let text = if has_failed_steps(cx) {
+                "the work is not checked, because a step has failed".into()
+            } else {
+                client.describe_pass()
+            };
+            cx.report().note(text).await;
+        }
+        Ok(client.conclude(result, None))
+    }
+}
+
+/// One run of the writers. Dropping it ends the history.
+struct Writing<'a> {
+    cx: StepContext<'a>,
+    writers: &'a Writers,
+    client: &'a Client<'a>,
+    history: mpsc::Sender<(u64, Line)>,
+    end_of_input: CancellationToken,
+    /// The time that open writes get after that.
+    grace: Duration,
+    /// The time that one piece of work takes without a fault.
+    usual_time: Duration,
+}
+
+impl Writing<'_> {
+    async fn run(self) -> Result<(), WorkError> {
+        let first = self.client.book().entries.len();
+        self.write_until_end().await?;
+        let last = self.client.book().entries.len();
+        // A fault may still be in force, so missing work would prove nothing.
+        if has_failed_steps(self.cx) {
+            return Ok(());
+        }
+        self.await_late_effects().await;
+        let result = self.client.settle(self.writers.rules).await;
+        let line = self.describe_read(first..last);
+        self.print("invoke reader read work".into()).await;
+        self.print(line).await;
+        result.map(drop)
+    }
+
+    async fn write_until_end(&self) -> Result<(), WorkError> {
+        let fitted = self.usual_time.clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
+        let mut ticks = interval(self.writers.every.unwrap_or(fitted));
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut remaining = self.writers.count.unwrap_or(usize::MAX);
+        let mut acknowledged_at = None;
+        let mut open = FuturesUnordered::new();
+        while remaining > 0 || !open.is_empty() {
+            tokio::select! {
+                biased;
+                () = self.end_of_input.cancelled() => break,
+                Some(is_acknowledged) = open.next() => if is_acknowledged? {
+                    acknowledged_at = Some(Instant::now());
+                },
+                _ = ticks.tick(), if remaining > 0 && open.len() < MAX_OPEN_WRITES => {
+                    if acknowledged_at.is_none_or(|at: Instant| at.elapsed() >= self.choose_pause()) {
+                        remaining -= 1;
+                        open.push(self.write_one());
+                    }
+                }
+            }
+        }
+        if self.cx.scope.enough.is_some() {
+            self.end_of_input.cancelled().await;
+        }
+        // The result of a write that takes longer is unknown.
+        let _ = timeout(self.grace, async { while open.next().await.is_some() {} }).await;
+        Ok(())
+    }
+
+    fn choose_pause(&self) -> Duration {
+        let evidence = self.cx.evidence();
+        match (
+            self.writers.every,
+            self.writers.count,
+            evidence.last_change(),
+        ) {
+            (None, None, Some((changed_at, _))) => {
+                let healed_at = evidence.circumstances(changed_at).healed.unwrap_or(0);
+                self.time_since(changed_at.max(healed_at)) / SLOWDOWN
+            }
+            _ => Duration::ZERO,
+        }
+    }
+
+    fn time_since(&self, moment: u64) -> Duration {
+        Duration::from_micros(self.cx.evidence().clock().now().saturating_sub(moment))
+    }
+
+    /// A queue may deliver a job again some time after the fault.
+    async fn await_late_effects(&self) {
+        let healed_at = self.cx.evidence().circumstances(0).healed;
+        let waited = healed_at.map_or(Duration::ZERO, |at| self.time_since(at));
+        let wanted = self.writers.rules.once.unwrap_or_default();
+        tokio::time::sleep(wanted.saturating_sub(waited)).await;
+    }
+
+    async fn write_one(&self) -> Result<bool, WorkError> {
+        let (piece, id) = self.client.new_piece();
+        self.print(format!("invoke {piece} add work {id}")).await;
+        let is_acknowledged = self.client.write(piece).await?;
+        let outcome = if is_acknowledged { "ok" } else { "info" };
+        self.print(format!("{outcome} {piece} add work {id}")).await;
+        Ok(is_acknowledged)
+    }
+
+    /// The line has the `pieces` that all reads show.
+    fn describe_read(&self, pieces: std::ops::Range<usize>) -> String {
+        let book = self.client.book();
+        if book.read_error.is_some() {
+            return "fail reader read work".into();
+        }
+        let complete = pieces.filter(|piece| book.entries[*piece].is_complete());
+        let ids: Vec<String> = complete.map(|piece| book.id(piece)).collect();
+        format!("ok reader read work {}", ids.join(" "))
+    }
+
+    async fn print(&self, text: String) {
+        let line = Line {
+            stream: Stream::Out,
+            text,
+        };
+        // A reader that has failed ends the step.
+        let _ = self
+            .history
+            .send((self.cx.evidence().clock().now(), line))
+            .await;
+    }
+}
+
+fn has_failed_steps(cx: StepContext<'_>) -> bool {
+    cx.scope
+        .enough
+        .as_ref()
+        .is_some_and(|steps| steps.failed.is_cancelled())
+}

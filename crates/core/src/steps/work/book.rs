@@ -1,0 +1,214 @@
+//! Each piece of work of a step, and what the last reads have shown of it.
+
+use super::contract::Rules;
+use super::listing::{Ids, Listing};
+use crate::timeline::work::{Piece, Problem, ProblemKind, WorkReport};
+use crate::verdict::text::count_of;
+
+const MAX_NAMED_PIECES: usize = 100;
+
+#[derive(Default)]
+pub(crate) struct Entry {
+    pub is_acknowledged: bool,
+    /// Why `write` has failed, if it has ended.
+    pub error: Option<String>,
+    /// The faults around its write, such as " under `kill db`".
+    pub circumstances: String,
+    /// How often each read shows it. Empty before the first read.
+    pub counts: Vec<u32>,
+    pub was_complete: bool,
+}
+
+impl Entry {
+    pub fn is_complete(&self) -> bool {
+        !self.counts.is_empty() && !self.counts.contains(&0)
+    }
+
+    pub fn is_done(&self) -> bool {
+        self.is_acknowledged && self.is_complete()
+    }
+
+    pub fn is_doubled(&self) -> bool {
+        self.counts.iter().any(|count| *count > 1)
+    }
+
+    fn find_damage(&self, rules: &Rules) -> Option<ProblemKind> {
+        let is_absent = self.counts.iter().all(|count| *count == 0);
+        if self.is_doubled() && rules.once.is_some() {
+            Some(ProblemKind::Doubled)
+        } else if self.is_complete() {
+            None
+        } else if !is_absent && rules.agrees.is_some() {
+            Some(ProblemKind::HalfDone)
+        } else {
+            (self.is_acknowledged && rules.keeps.is_some()).then_some(ProblemKind::Lost)
+        }
+    }
+}
+
+/// One `read` command.
+#[derive(Default)]
+pub(super) struct Source {
+    /// Its name in a sentence.
+    pub name: String,
+    pub lines: usize,
+    pub most_lines: usize,
+    pub mixed_line: Option<String>,
+}
+
+pub(crate) struct Book {
+    pub(super) ids: Ids,
+    pub(super) sources: Vec<Source>,
+    /// A piece is a position in this list.
+    pub entries: Vec<Entry>,
+    /// Earlier pieces were written while the cluster was still starting.
+    pub first_judged: usize,
+    /// Set if the last reads have failed. The counts are then older.
+    pub read_error: Option<String>,
+}
+
+impl Book {
+    pub fn new(read_names: Vec<String>) -> Self {
+        let sources = read_names.into_iter().map(|name| Source {
+            name,
+            ..Source::default()
+        });
+        Self {
+            ids: Ids::random(),
+            sources: sources.collect(),
+            entries: Vec::new(),
+            first_judged: 0,
+            read_error: None,
+        }
+    }
+
+    pub fn id(&self, piece: usize) -> String {
+        self.ids.name(piece)
+    }
+
+    pub fn newest_id(&self) -> String {
+        self.id(self.entries.len().saturating_sub(1))
+    }
+
+    pub fn add_piece(&mut self) -> usize {
+        self.entries.push(Entry::default());
+        self.entries.len() - 1
+    }
+
+    /// Takes one listing for each source.
+    pub(super) fn add_listings(&mut self, listings: Vec<Listing>) {
+        self.read_error = None;
+        for (piece, entry) in self.entries.iter_mut().enumerate() {
+            let count = |listing: &Listing| listing.counts.get(&piece).copied().unwrap_or(0);
+            entry.was_complete |= entry.is_complete() && !entry.is_doubled();
+            entry.counts = listings.iter().map(count).collect();
+        }
+        for (source, listing) in self.sources.iter_mut().zip(listings) {
+            source.lines = listing.lines;
+            source.most_lines = source.most_lines.max(listing.lines);
+            source.mixed_line = listing.mixed_line;
+        }
+    }
+
+    pub fn list_damaged(&self, kind: ProblemKind, rules: &Rules) -> Vec<usize> {
+        let pieces = self.first_judged..self.entries.len();
+        pieces
+            .filter(|piece| self.entries[*piece].find_damage(rules) == Some(kind))
+            .collect()
+    }
+
+    pub fn describe_damage(&self, kind: ProblemKind, pieces: &[usize]) -> Problem {
+        let (noun, state) = match kind {
+            ProblemKind::Doubled => ("write", "done more than once"),
+            ProblemKind::HalfDone => ("write", "half done"),
+            _ => ("acknowledged write", "lost"),
+        };
+        let verb = if pieces.len() == 1 { "is" } else { "are" };
+        let named = pieces.iter().take(MAX_NAMED_PIECES);
+        Problem {
+            kind,
+            summary: format!("{} {verb} {state}", count_of(pieces.len(), noun)),
+            pieces: named.map(|piece| self.describe_piece(*piece)).collect(),
+        }
+    }
+
+    fn describe_piece(&self, piece: usize) -> Piece {
+        let entry = &self.entries[piece];
+        let circumstances = &entry.circumstances;
+        let mut parts = vec![match &entry.error {
+            _ if entry.is_acknowledged => format!("acknowledged{circumstances}"),
+            Some(error) => format!("failed{circumstances} ({error})"),
+            None => "got no answer".into(),
+        }];
+        if entry.was_complete && !entry.is_complete() {
+            parts.push("it was there earlier".into());
+        }
+        for (Source { name, .. }, count) in self.sources.iter().zip(&entry.counts) {
+            parts.push(match count {
+                0 => format!("{name} lacks it"),
+                1 => format!("{name} shows it"),
+                _ => format!("{name} shows it {count} times"),
+            });
+        }
+        Piece {
+            id: self.id(piece),
+            is_acknowledged: entry.is_acknowledged,
+            was_complete: entry.was_complete,
+            counts: entry.counts.clone(),
+            story: parts.join("; "),
+        }
+    }
+
+    /// The position of a source that lacks the newest piece, although that was acknowledged.
+    pub(super) fn find_lagging(&self) -> Option<usize> {
+        let newest = self.entries.last()?;
+        if !newest.is_acknowledged || self.read_error.is_some() {
+            return None;
+        }
+        newest.counts.iter().position(|count| *count == 0)
+    }
+
+    /// Why the newest piece is not done.
+    pub fn explain_newest(&self) -> String {
+        if let Some(error) = self.entries.last().and_then(|entry| entry.error.as_ref()) {
+            return format!("`write` fails: {error}");
+        }
+        let Some(source) = self.find_lagging().map(|index| &self.sources[index]) else {
+            return self
+                .read_error
+                .clone()
+                .unwrap_or("`write` has no result".into());
+        };
+        let name = &source.name;
+        match &source.mixed_line {
+            Some(line) => format!("{name} prints the id only among other text: {line}"),
+            None => format!(
+                "the id {} was acknowledged, and is not in the {} of {name}",
+                self.newest_id(),
+                count_of(source.lines, "line")
+            ),
+        }
+    }
+
+    pub fn summarize(&self) -> WorkReport {
+        let is_at_most = |index: &usize| {
+            let source = &self.sources[*index];
+            source.lines > 0 && source.lines == source.most_lines
+        };
+        WorkReport {
+            written: self.entries.len(),
+            acknowledged: self
+                .entries
+                .iter()
+                .filter(|entry| entry.is_acknowledged)
+                .count(),
+            most_lines: self
+                .sources
+                .iter()
+                .map(|source| source.most_lines)
+                .collect(),
+            stalled_read: self.find_lagging().filter(is_at_most),
+            ..WorkReport::default()
+        }
+    }
+}

@@ -1,0 +1,10 @@
+//! The commands `write` and `read`, which the steps `workload`, `probe` and `sweep` share.
+//!
+//! `contract` has their keys. The `client` runs them, and keeps each piece of work in the `book`, with the `listing`
+//! of each read. A `settlement` decides from the book whether to wait, or whether work is damaged.
+
+pub(crate) mod book;
+pub(crate) mod client;
+pub(crate) mod contract;
+mod listing;
+mod settlement;

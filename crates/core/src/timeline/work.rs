@@ -1,0 +1,210 @@
+//! What became of the work of a `write` command, and at which message a sweep has damaged it.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// The client in a [`Message`] that comes from no member.
+pub const WRITER: &str = "(write)";
+
+/// The end of a step with the commands `write` and `read`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WorkReport {
+    pub written: usize,
+    pub acknowledged: usize,
+    /// For each `read`: the most lines that it has printed.
+    pub most_lines: Vec<usize>,
+    /// The position of a `read` that stays at these lines, and lacks the newest work. It may return only a page.
+    pub stalled_read: Option<usize>,
+    pub problem: Option<Problem>,
+    pub sweep: Option<Sweep>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Problem {
+    pub kind: ProblemKind,
+    /// A clause, such as "2 acknowledged writes are lost".
+    pub summary: String,
+    /// The first of the damaged pieces.
+    pub pieces: Vec<Piece>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ProblemKind {
+    Lost,
+    Doubled,
+    HalfDone,
+    /// No new work gets through.
+    Unavailable,
+    /// The commands do not keep their contract.
+    Unusable,
+    /// A `read` returns only a part of the ids.
+    Paged,
+    /// A sweep has reached no message.
+    NotReached,
+}
+
+/// One piece of work, which is one run of `write`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Piece {
+    pub id: String,
+    pub is_acknowledged: bool,
+    /// Whether all reads had shown it earlier.
+    pub was_complete: bool,
+    /// How often each `read` shows it.
+    pub counts: Vec<u32>,
+    /// All of that in words.
+    pub story: String,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Sweep {
+    /// Those of one piece of work without a fault, in their order.
+    pub messages: Vec<Message>,
+    /// The number of points at which a fault was set.
+    pub reached: usize,
+    /// What it has not covered.
+    pub gaps: Vec<String>,
+    /// The point that has made it fail.
+    pub culprit: Option<Point>,
+}
+
+/// Replicas have the name of their service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Message {
+    pub client: String,
+    pub server: String,
+    pub is_reply: bool,
+    /// Such as "reply to COMMIT". It has only well-known words.
+    pub label: String,
+}
+
+/// One fault at one message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Point {
+    /// The position in [`Sweep::messages`], from 0.
+    pub message: usize,
+    pub fault: MessageFault,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MessageFault {
+    Cut,
+    Hold,
+    KillClient,
+    KillServer,
+}
+
+impl MessageFault {
+    pub const ALL: [Self; 4] = [Self::Cut, Self::Hold, Self::KillClient, Self::KillServer];
+
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Cut => "cut",
+            Self::Hold => "hold",
+            Self::KillClient => "kill-client",
+            Self::KillServer => "kill-server",
+        }
+    }
+
+    /// A noun phrase.
+    pub fn describe(self, client: &str, server: &str) -> String {
+        match self {
+            Self::Cut => "a cut connection".into(),
+            Self::Hold => "a held reply".into(),
+            Self::KillClient => format!("a kill of {client}"),
+            Self::KillServer => format!("a kill of {server}"),
+        }
+    }
+}
+
+impl ProblemKind {
+    /// The rule that it breaks. Without one, the step is undecided.
+    pub fn rule(self) -> Option<&'static str> {
+        match self {
+            Self::Lost => Some("keeps"),
+            Self::Doubled => Some("once"),
+            Self::HalfDone => Some("agrees"),
+            Self::Unavailable => Some("recovers"),
+            Self::Unusable | Self::Paged | Self::NotReached => None,
+        }
+    }
+}
+
+impl Problem {
+    pub fn new(kind: ProblemKind, summary: impl Into<String>) -> Self {
+        Self {
+            kind,
+            summary: summary.into(),
+            pieces: Vec::new(),
+        }
+    }
+
+    /// What the user can do if it is not a bug of the cluster.
+    pub fn advice(&self) -> &'static str {
+        match self.kind {
+            ProblemKind::Lost => {
+                "If the application repairs this later, raise `keeps`. A `write` must exit with 0 only after an acknowledgement, as `curl --fail` does."
+            }
+            ProblemKind::Doubled => "If this work may happen twice, write `once: false`.",
+            ProblemKind::HalfDone => "If the application repairs this later, raise `agrees`.",
+            ProblemKind::Unavailable => {
+                "If the cluster needs more time, raise `recovers`. A `read` must print all ids, and not only the first page."
+            }
+            ProblemKind::Unusable => {
+                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. `read` must print the id of each effect, alone on a line."
+            }
+            ProblemKind::Paged => {
+                "Let it print all ids: follow the pages, raise their size, or ask the database."
+            }
+            ProblemKind::NotReached => {
+                "A sweep sees TCP between members. It cannot tell messages apart that differ in every run, as on some encrypted or multiplexed links."
+            }
+        }
+    }
+}
+
+impl fmt::Display for Piece {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "id {}: {}", self.id, self.story)
+    }
+}
+
+impl Message {
+    pub fn sender(&self) -> &str {
+        if self.is_reply {
+            &self.server
+        } else {
+            &self.client
+        }
+    }
+
+    pub fn receiver(&self) -> &str {
+        if self.is_reply {
+            &self.client
+        } else {
+            &self.server
+        }
+    }
+}
+
+impl Sweep {
+    /// A noun phrase, such as "a cut connection at message 6 (db to app: reply to COMMIT)".
+    pub fn describe(&self, point: Point) -> String {
+        let Some(message) = self.messages.get(point.message) else {
+            return point.fault.word().into();
+        };
+        format!(
+            "{} at message {} ({} to {}: {})",
+            point.fault.describe(&message.client, &message.server),
+            point.message + 1,
+            message.sender(),
+            message.receiver(),
+            message.label
+        )
+    }
+}

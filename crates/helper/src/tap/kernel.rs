@@ -1,0 +1,83 @@
+//! The tap's rules, its raw sockets, and the member's listening ports.
+
+use std::net::UdpSocket;
+use std::os::unix::net::UnixDatagram;
+use std::{fs, io};
+
+use super::segment::Reset;
+use crate::holder::injector::{AF_INET, AF_INET6, IPPROTO_RAW};
+use crate::holder::netlink::{self, NETFILTER};
+use crate::system::open_raw;
+
+/// The state of a listening socket in `/proc/net/tcp`.
+const LISTEN: &str = "0A";
+
+/// Dropping it deletes the rules. If the process is killed, Linux 5.12 and later delete them with the socket.
+pub struct Rules {
+    socket: UnixDatagram,
+    removal: Vec<u8>,
+}
+
+impl Rules {
+    /// Commits the first of `transactions` that the kernel takes.
+    pub fn install(transactions: &[Vec<u8>], removal: Vec<u8>) -> io::Result<Self> {
+        let mut refusal = io::Error::from(io::ErrorKind::InvalidInput);
+        for transaction in transactions {
+            let socket = netlink::open(NETFILTER)?;
+            socket.set_nonblocking(true)?;
+            // The kernel replies during the call, and only to a failure.
+            match netlink::ask(&socket, transaction) {
+                Err(error) if error.kind() != io::ErrorKind::WouldBlock => refusal = error,
+                _ => return Ok(Self { socket, removal }),
+            }
+        }
+        Err(refusal)
+    }
+}
+
+impl Drop for Rules {
+    fn drop(&mut self) {
+        // Rules that stay let all packets pass, because no process has their queue.
+        let _ = self.socket.send(&self.removal);
+    }
+}
+
+pub struct ResetSender {
+    ipv4: UdpSocket,
+    /// A kernel may have no IPv6.
+    ipv6: Option<UdpSocket>,
+}
+
+impl ResetSender {
+    pub fn open() -> io::Result<Self> {
+        let open = |family| {
+            let socket: UdpSocket = open_raw(family, IPPROTO_RAW)?;
+            socket.set_nonblocking(true).map(|()| socket)
+        };
+        Ok(Self {
+            ipv4: open(AF_INET)?,
+            ipv6: open(AF_INET6).ok(),
+        })
+    }
+
+    /// If it gets lost, the next packet of that side causes another one.
+    pub fn send(&self, reset: &Reset) {
+        let socket = match &self.ipv6 {
+            Some(socket) if reset.to.is_ipv6() => socket,
+            _ => &self.ipv4,
+        };
+        let _ = socket.send_to(&reset.encode(), (reset.to.ip(), 0));
+    }
+}
+
+/// Tells the server of a connection that was opened before the tap.
+pub fn is_listening(port: u16) -> bool {
+    let suffix = format!(":{port:04X}");
+    let is_listener = |line: &str| {
+        let columns: Vec<&str> = line.split_whitespace().take(4).collect();
+        matches!(columns[..], [_, local, _, LISTEN] if local.ends_with(&suffix))
+    };
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].into_iter();
+    let mut texts = tables.filter_map(|path| fs::read_to_string(path).ok());
+    texts.any(|text| text.lines().any(is_listener))
+}

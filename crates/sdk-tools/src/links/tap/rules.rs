@@ -1,0 +1,70 @@
+//! The nftables table that sends the TCP packets of a member to its tap.
+
+use std::hash::{BuildHasher, RandomState};
+
+use crate::encoding::hex;
+use crate::links::holders::table::{LOOPBACK, META_INPUT_INTERFACE, QUEUE_STATEMENTS};
+use crate::netlink::CREATE;
+use crate::netlink::nftables::{
+    ACCEPT, DELETE_TABLE, EQUAL, Expressions, INET, META_PROTOCOL, NEW_TABLE, NamedTable, TCP,
+    TRANSPORT_HEADER, compare, hook, load, mask, meta, number, transaction, verdict,
+};
+
+/// Each tap chooses a queue in this range, because the last one may not have ended yet.
+const FIRST_QUEUE: u16 = 0x4000;
+const QUEUE_COUNT: u16 = 0x4000;
+const INPUT: u32 = 1;
+const OUTPUT: u32 = 3;
+/// After the member's own filter.
+const PRIORITY: i32 = 10;
+const META_OUTPUT_INTERFACE: u32 = 5;
+const TABLE_FLAGS: u16 = 2;
+/// The kernel deletes such a table when the socket that has created it closes. It needs Linux 5.12.
+const OWNED: u32 = 2;
+const TCP_FLAGS_OFFSET: u32 = 13;
+const FIN: u8 = 1;
+const PSH: u8 = 8;
+
+/// The first line for a tap: its queue, the removal of its table, and the ways to create that.
+pub(super) fn encode_setup() -> String {
+    let random = RandomState::new().hash_one(()) as u16;
+    let queue = FIRST_QUEUE + random % QUEUE_COUNT;
+    let table = NamedTable {
+        name: &format!("banquet_tap_{queue}"),
+        family: INET,
+        flags: 0,
+    };
+    let removal = transaction(&[table.request(DELETE_TABLE, 0, &[])]);
+    let mut words = vec![queue.to_string(), hex(&removal)];
+    for flags in [OWNED, 0] {
+        for enqueue in QUEUE_STATEMENTS {
+            words.push(hex(&encode_table(&table, flags, enqueue(queue))));
+        }
+    }
+    words.join(" ")
+}
+
+fn encode_table(table: &NamedTable<'_>, flags: u32, enqueue: Expressions) -> Vec<u8> {
+    let is_tcp = meta(META_PROTOCOL, &[TCP]);
+    let skip_loopback = |key| [meta(key, &LOOPBACK.to_le_bytes()), verdict(ACCEPT, None)].concat();
+    // The tap ends with its member, and the peers must still learn that their connections are closed.
+    let skip_close = [
+        is_tcp.clone(),
+        load(TRANSPORT_HEADER, TCP_FLAGS_OFFSET, 1),
+        mask(&[FIN | PSH]),
+        compare(EQUAL, &[FIN]),
+        verdict(ACCEPT, None),
+    ];
+    let enqueue = [is_tcp, enqueue].concat();
+    let incoming = [skip_loopback(META_INPUT_INTERFACE), enqueue.clone()];
+    let outgoing = [
+        skip_loopback(META_OUTPUT_INTERFACE),
+        skip_close.concat(),
+        enqueue,
+    ];
+    transaction(&[
+        table.request(NEW_TABLE, CREATE, &[number(TABLE_FLAGS, flags)]),
+        table.chain("input", &hook("filter", INPUT, PRIORITY), &incoming),
+        table.chain("output", &hook("filter", OUTPUT, PRIORITY), &outgoing),
+    ])
+}
