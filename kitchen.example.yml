@@ -13,7 +13,7 @@ kitchen:
 
 # compose: compose.yaml     # its services are suites: docs/compose.md. Or, also on a platform:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
-# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct}   # docs/compose-copy.md
+# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct, volumes: memory}   # docs/compose-copy.md
 
 driver:
   name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, terraform, kubernetes, proxy, exec, dummy
@@ -93,7 +93,9 @@ secrets: [LICENCE, HOUSE_NUMBER]
 explore:
   prepare: ./seed           # once on new machines
   check: ./smoke            # or url: http://localhost:8080/; default: the verify steps
-  # from: client            # the member that runs both
+  # write: ./order          # these two find lost and doubled work: docs/work.md
+  # read: [./list-charges, ./list-parcels]
+  # from: client            # the member that runs these commands
   check_timeout: 60s
   budget: 15m
   fail_fast: false
@@ -107,7 +109,7 @@ explore:
   # upgrade_command: ./deploy
   # entrance: [lb]          # these two are measured by default
   # replicas: {web: [blue, green]}
-  rules: {recovers: 30s, returns: 60s, answers: 15s, fails_over: 10s, stops: true}
+  rules: {recovers: 30s, returns: 60s, answers: 15s, fails_over: 10s, stops: true, keeps: 30s, once: 1s, agrees: 30s}
   accept: [{rule: recovers, member: db, fault: recreate}]
 # In another file, such as a reproducer:
 # based_on: {file: kitchen.yml, multisuite: shop, platform: debian-12, setup: [converge db], steps: [reboot db]}
@@ -346,6 +348,8 @@ multisuites:
   - {step: kill db, process: true, signal: TERM}
   - {step: clock db, by: 90s, strobe: 1s}
   - {step: fill db, path: /data, free: 1MB}
+  # - {step: fill-volumes db, for: 5s}   # for Compose
+  # - sweep: {write: ./order, read: ./list-orders, clients: web1, servers: db, faults: [cut, hold], hold: 10s}
   - {step: stress db, cpu: 2, memory: 200MB}
   - read_only db
   - heal                    # all but power; or heal SUITE

@@ -143,7 +143,7 @@ fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial)
     let rules = trial.broken.join(", ");
     let (answer, details) = match results.is_safe(trial) {
         Some(true) if trial.fault == INTERRUPTION => {
-            ("safe", "as far as kills at growing times can show".into())
+            ("safe", "as far as kills at its replies can show".into())
         }
         Some(true) => ("safe", describe_outage(trial.outage)),
         Some(false) if shown_by(&results.findings, trial).is_some() => {

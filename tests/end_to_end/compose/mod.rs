@@ -9,6 +9,7 @@ mod corpus;
 mod crashes;
 mod explore;
 mod explore_upgrade;
+mod explore_work;
 mod first_process;
 mod fixture;
 mod generated;

@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 mod upgrade;
+mod work;
 
 use banquet_test_kit::chromium::Chromium;
 use serde_json::{Value, json};

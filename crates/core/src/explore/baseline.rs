@@ -26,8 +26,8 @@ const SLOW_CHECK: Duration = Duration::from_secs(3);
 /// The time for which the check must pass on new machines, if it has passed too early once.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
 
-/// The writes that show whether `--write` and `--read` keep their contract.
-const FIRST_WRITES: usize = 5;
+/// Enough to tell a slow worker from a quick one that seldom looks for jobs.
+const TIMED_WRITES: u32 = 12;
 
 pub(super) struct Baseline<'a> {
     pub writer: Writer<'a>,
@@ -60,6 +60,17 @@ pub(super) async fn measure<'a>(
         require_dependence(lab, &writer, &topology).await?;
     }
     runs.push(seen);
+    if stack.work.is_some() {
+        let lines = [writer.work_control(TIMED_WRITES as usize)];
+        let seen = require_pass(
+            lab.run_lines(&writer, "writes", &lines).await?,
+            &writer,
+            &[],
+        )?;
+        writer.piece_time = seen.trace.time_of(Phase::Control) / TIMED_WRITES;
+        topology.learn(&seen.trace);
+        runs.push(seen);
+    }
     let usual_lines = runs.iter().flat_map(|run| run.output.before_fault.shapes());
     Ok(Baseline {
         usual_lines: usual_lines.cloned().collect(),
@@ -115,7 +126,7 @@ async fn start_cluster(
     let mut setup = writer.setup();
     // As the check, the two commands would only fail until the end of `start_timeout`.
     let position = setup.len() - usize::from(writer.stack.is_checked_by_work());
-    setup.insert(position, writer.work_control(FIRST_WRITES));
+    setup.insert(position, writer.work_control(1));
     let (wait, rest) = setup.split_at(usize::from(writer.wait_for_first_start().is_some()));
     if wait.is_empty() {
         let seen = lab

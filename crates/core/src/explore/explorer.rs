@@ -289,12 +289,16 @@ impl<'a> Explorer<'a> {
         gaps.unreached.insert(experiment.name());
         if experiment.scenario.fault == scenarios::SWEEP_CUT.fault {
             for scenario in scenarios::ALL.iter().filter(|scenario| scenario.is_sweep()) {
-                gaps.unreached.insert(
-                    Experiment {
-                        scenario,
-                        ..experiment.clone()
-                    }
-                    .name(),
+                let plain = Experiment {
+                    scenario,
+                    ..experiment.clone()
+                };
+                gaps.unreached.insert(plain.name());
+                gaps.unreached.extend(
+                    scenario
+                        .forms
+                        .iter()
+                        .map(|form| plain.with_form(*form).name()),
                 );
             }
         }

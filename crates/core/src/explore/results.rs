@@ -265,10 +265,15 @@ impl Exploration {
         if self.request.is_empty() {
             self.request.clone_from(&sweep.messages);
         }
-        if !sweep.gaps.is_empty() {
-            self.not_covered
-                .messages
-                .insert(experiment.into(), sweep.gaps.clone());
+        let mut gaps = sweep.gaps.clone();
+        if sweep.outlasted > 0 {
+            gaps.push(format!(
+                "the client did not give up on {} of {} held replies",
+                sweep.outlasted, sweep.reached
+            ));
+        }
+        if !gaps.is_empty() {
+            self.not_covered.messages.insert(experiment.into(), gaps);
         }
     }
 

@@ -66,6 +66,8 @@ pub struct Sweep {
     pub messages: Vec<Message>,
     /// The number of points at which a fault was set.
     pub reached: usize,
+    /// Those among them at which the client has waited for a held reply to the end.
+    pub outlasted: usize,
     /// What it has not covered.
     pub gaps: Vec<String>,
     /// The point that has made it fail.

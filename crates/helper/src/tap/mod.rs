@@ -11,6 +11,8 @@ mod kernel;
 mod protocol;
 mod segment;
 mod shape;
+#[cfg(test)]
+mod tests;
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::sync::Arc;

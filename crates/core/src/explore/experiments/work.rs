@@ -7,9 +7,11 @@ use serde_json::{Value, json};
 
 use crate::timeline::work::MessageFault;
 
-/// Several hundred writes in a quarter of a minute.
-const BURST_INTERVAL: &str = "30ms";
-const BURST_COUNT: usize = 600;
+const SHORTEST_INTERVAL: Duration = Duration::from_millis(30);
+/// The writes of a burst are spread over this time.
+const BURST_TIME: Duration = Duration::from_secs(18);
+/// A slow cluster gets only as many as it can work off in this time.
+const DRAIN_TIME: Duration = Duration::from_secs(180);
 /// A write that hangs for longer would only prolong each experiment.
 const GRACE: &str = "2s";
 
@@ -21,8 +23,9 @@ pub(in crate::explore) struct WorkLimits(pub BTreeMap<&'static str, Duration>);
 pub(in crate::explore) enum Rate {
     /// The workload fits it to the cluster.
     Fitted,
-    Burst,
-    /// So many writes, as quickly as in a burst.
+    /// For a cluster that finishes a piece of work this often.
+    Burst(Duration),
+    /// So many writes, in quick succession.
     Count(usize),
 }
 
@@ -35,6 +38,7 @@ pub(in crate::explore) struct SweepKeys {
     pub servers: Vec<String>,
     pub limits: WorkLimits,
     pub budget: Option<Duration>,
+    pub hold: Option<Duration>,
 }
 
 pub(super) fn seconds(length: Duration) -> String {
@@ -58,13 +62,20 @@ impl WorkLimits {
 /// `commands` has the keys `write`, `read` and `from`.
 pub(super) fn write_workload(commands: &Value, rate: Rate, limits: &WorkLimits) -> Value {
     let mut keys = commands.clone();
-    let count = match rate {
-        Rate::Fitted => None,
-        Rate::Burst => Some(BURST_COUNT),
-        Rate::Count(count) => Some(count),
-    };
-    keys["count"] = json!(count);
-    keys["every"] = json!(count.map(|_| BURST_INTERVAL));
+    match rate {
+        Rate::Fitted => {}
+        Rate::Burst(piece_time) => {
+            let interval = piece_time
+                .mul_f64(BURST_TIME.div_duration_f64(DRAIN_TIME))
+                .clamp(SHORTEST_INTERVAL, BURST_TIME);
+            keys["count"] = json!(BURST_TIME.as_millis() / interval.as_millis());
+            keys["every"] = seconds(interval).into();
+        }
+        Rate::Count(count) => {
+            keys["count"] = count.into();
+            keys["every"] = seconds(SHORTEST_INTERVAL).into();
+        }
+    }
     keys["grace"] = GRACE.into();
     limits.add_to(&mut keys);
     json!({"workload": keys})
@@ -76,6 +87,7 @@ impl SweepKeys {
         keys["faults"] = json!([self.fault.word()]);
         keys["clients"] = json!((!self.clients.is_empty()).then_some(&self.clients));
         keys["servers"] = json!(self.servers);
+        keys["hold"] = json!(self.hold.map(seconds));
         keys["budget"] = json!(self.budget.map(seconds));
         self.limits.add_to(&mut keys);
         json!({"sweep": keys})

@@ -17,6 +17,7 @@ pub(super) fn add_writers(
     lines: &mut Vec<Line>,
     experiment: &Experiment,
     limits: WorkLimits,
+    piece_time: Duration,
     is_search: bool,
 ) {
     match experiment.scenario.writers {
@@ -24,6 +25,7 @@ pub(super) fn add_writers(
             for line in lines {
                 if let Step::Sweep(keys) = &mut line.step {
                     keys.limits = limits.clone();
+                    keys.hold = experiment.is_long().then(|| experiment.length());
                     keys.budget = is_search.then_some(SWEEP_BUDGET);
                 }
             }
@@ -31,7 +33,7 @@ pub(super) fn add_writers(
         Writers::Burst => {
             let aftermath =
                 lines.split_off(lines.partition_point(|line| line.phase < Phase::Recovery));
-            surround_with_writers(lines, Rate::Burst, limits);
+            surround_with_writers(lines, Rate::Burst(piece_time), limits);
             lines.extend(aftermath);
         }
         Writers::Throughout if experiment.has_requests => {

@@ -31,6 +31,8 @@ pub(in crate::explore) struct Writer<'a> {
     pub check: Option<&'a Value>,
     pub usual_check: Duration,
     pub setup_time: Duration,
+    /// The time that each of many writes needs until it is done.
+    pub piece_time: Duration,
     pub port_wait: Duration,
     /// On new machines, the check must pass for this time.
     pub settling_time: Option<Duration>,
@@ -64,6 +66,7 @@ impl<'a> Writer<'a> {
             check: stack.check.as_ref(),
             usual_check: stack.settings.check_timeout(),
             setup_time: Duration::ZERO,
+            piece_time: Duration::ZERO,
             port_wait: PORT_WAIT,
             settling_time: None,
         }
@@ -207,6 +210,7 @@ impl<'a> Writer<'a> {
             &mut own,
             experiment,
             self.work_limits(Purpose::Search),
+            self.piece_time,
             true,
         );
         lines.extend(own);
@@ -269,7 +273,13 @@ impl<'a> Writer<'a> {
             let mut fault = self.arrange(experiment, self.write_script(experiment, purpose));
             // The reproducer of an earlier phase ends while the fault is in force.
             if rule.phase >= Phase::Recovery {
-                add_writers(&mut fault, experiment, limits.clone(), false);
+                add_writers(
+                    &mut fault,
+                    experiment,
+                    limits.clone(),
+                    self.piece_time,
+                    false,
+                );
             }
             own.extend(fault);
             lines.extend(own.into_iter().map(|line| Line { round, ..line }));
@@ -344,6 +354,7 @@ impl<'a> Writer<'a> {
     /// Shows without any fault that `write` and `read` keep their contract for so many writes.
     pub fn work_control(&self, count: usize) -> Line {
         let mut limits = self.work_limits(Purpose::Search);
+        // In the first setup, it also waits for the start of the cluster.
         if self.setup_time.is_zero() {
             limits
                 .0

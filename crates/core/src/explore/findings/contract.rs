@@ -13,7 +13,13 @@ const MARGIN: usize = 20;
 
 /// For a `problem` that no fault has caused.
 pub(in crate::explore) fn refuse_commands(problem: &Problem) -> Failure {
-    let message = format!("`--write` and `--read` are not usable: {}", problem.summary);
+    let summary = &problem.summary;
+    let message = match problem.kind.rule() {
+        Some(rule) => {
+            format!("the work of `--write` breaks the rule `{rule}` without any fault: {summary}")
+        }
+        None => format!("`--write` and `--read` are not usable: {summary}"),
+    };
     let mut failure = Failure::new(Cause::Config, message);
     failure
         .hints

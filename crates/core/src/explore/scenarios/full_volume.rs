@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::backlog::BACKLOG;
 use super::kill::KILL;
 use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario, Writers};
 use crate::explore::experiments::script::Script;
@@ -20,6 +21,8 @@ pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
     },
     hazards: &[Hazard::Own("no space")],
     worth: 3.0,
+    // Work piles up meanwhile, and that alone may be the cause.
+    milder: |cast| vec![BACKLOG.on(&cast.target)],
     ..FULL
 };
 

@@ -31,6 +31,7 @@ pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
     steps: |cast, _| write_sweep(cast, MessageFault::Hold),
     effect: Effect::AtMessages(MessageFault::Hold),
     hazards: &[Hazard::Own("late reply")],
+    forms: &[Form::Long],
     ..SWEEP
 };
 
@@ -79,6 +80,7 @@ fn write_sweep(cast: &Cast, fault: MessageFault) -> Script {
         servers: cast.other.members.clone(),
         limits: WorkLimits::default(),
         budget: None,
+        hold: None,
     };
     Script::new([Step::Sweep(keys)], [])
 }

@@ -12,11 +12,11 @@ use tokio::time::{Instant, timeout};
 
 use super::book::{Book, Entry};
 use super::contract::{Contract, ID_VARIABLE, REPAIR_TIME, Rules};
+use super::error::{WorkError, add_culprit, describe_problem};
 use super::listing::{Collector, Listing};
 use super::settlement::{Next, Settlement};
 use crate::step::*;
 use crate::timeline::Observed;
-use crate::timeline::sequence::Diagram;
 use crate::timeline::work::{Problem, ProblemKind, Sweep, WorkReport};
 use crate::verdict::text::count_of;
 
@@ -24,41 +24,15 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 /// A long wait says this often what it waits for.
 const REMINDER: Duration = Duration::from_secs(10);
-const SHOWN_PIECES: usize = 5;
 /// A longer `read` is named by its position.
 const LONGEST_NAME: usize = 60;
-
-pub(crate) enum WorkError {
-    Problem(Problem),
-    /// The step could not go on for another reason.
-    Failure(Failure),
-}
-
-impl From<Failure> for WorkError {
-    fn from(failure: Failure) -> Self {
-        Self::Failure(failure)
-    }
-}
-
-impl From<Problem> for WorkError {
-    fn from(problem: Problem) -> Self {
-        Self::Problem(problem)
-    }
-}
-
-impl From<WorkError> for Failure {
-    fn from(error: WorkError) -> Self {
-        match error {
-            WorkError::Problem(problem) => describe_problem(&problem),
-            WorkError::Failure(failure) => failure,
-        }
-    }
-}
 
 /// The times of a wait for the end of all work.
 pub(crate) struct Settled {
     /// From the first acknowledgement to the read that showed new work.
     pub lag: Duration,
+    /// The time of the last write.
+    pub write_time: Duration,
     /// Whether older work was still missing or doubled then.
     pub needed_repair: bool,
 }
@@ -244,14 +218,17 @@ impl<'a> Client<'a> {
         let began = Instant::now();
         let mut must_write = true;
         let mut acknowledged_at = None;
+        let mut write_time = Duration::ZERO;
         let mut reminder = REMINDER;
         loop {
             self.cx.check_exits()?;
             if must_write {
                 let (piece, _) = self.new_piece();
+                let write_began = Instant::now();
                 if self.write(piece).await? {
                     acknowledged_at.get_or_insert(began.elapsed());
                 }
+                write_time = write_began.elapsed();
             }
             let now = began.elapsed();
             self.read().await?;
@@ -265,6 +242,7 @@ impl<'a> Client<'a> {
                     let lag = flows_since.saturating_sub(acknowledged_at.unwrap_or(now));
                     return Ok(Settled {
                         lag,
+                        write_time,
                         needed_repair: flows_since < now,
                     });
                 }
@@ -350,7 +328,7 @@ impl<'a> Client<'a> {
             ..
         } = self.book().summarize();
         format!(
-            "the rules hold for {}, of which {acknowledged} were acknowledged",
+            "the rules hold for {} ({acknowledged} acknowledged)",
             count_of(written, "write")
         )
     }
@@ -358,35 +336,4 @@ impl<'a> Client<'a> {
 
 async fn pause(waited: Duration) {
     tokio::time::sleep((waited / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
-}
-
-fn describe_problem(problem: &Problem) -> Failure {
-    let rule = problem.kind.rule();
-    let summary = &problem.summary;
-    let mut message = match rule {
-        Some(rule) => format!("{summary} (rule `{rule}`)"),
-        None => format!("the check is undecided: {summary}"),
-    };
-    for piece in problem.pieces.iter().take(SHOWN_PIECES) {
-        message += &format!("\n  {piece}");
-    }
-    Failure::new(Cause::Verify, message)
-        .with_verdict(rule.is_some())
-        .hint(problem.advice())
-}
-
-fn add_culprit(mut failure: Failure, sweep: Option<&Sweep>) -> Failure {
-    if let Some(sweep) = sweep
-        && let Some(point) = sweep.culprit
-    {
-        let diagram = Diagram::new(&sweep.messages, Some(point))
-            .to_lines()
-            .join("\n");
-        failure.message = format!(
-            "after {}, {}\n{diagram}",
-            sweep.describe(point),
-            failure.message
-        );
-    }
-    failure
 }

@@ -6,5 +6,6 @@
 pub(crate) mod book;
 pub(crate) mod client;
 pub(crate) mod contract;
+pub(crate) mod error;
 mod listing;
 mod settlement;

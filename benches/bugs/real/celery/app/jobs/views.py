@@ -14,4 +14,12 @@ def job(request: HttpRequest, name: str) -> HttpResponse:
     return HttpResponse(get_object_or_404(Job, name=name).state)
 
 
-urlpatterns = [path("", lambda request: HttpResponse(f"{Job.objects.count()} jobs")), path("jobs/<name>", job)]
+def list_done(request: HttpRequest) -> HttpResponse:
+    return HttpResponse("\n".join(Job.objects.filter(state="done").values_list("name", flat=True)))
+
+
+urlpatterns = [
+    path("", lambda request: HttpResponse(f"{Job.objects.count()} jobs")),
+    path("jobs/<name>", job),
+    path("done", list_done),
+]

@@ -17,10 +17,11 @@ use serde::{Deserialize, Serialize};
 use crate::matrix::steps::names::meant;
 use crate::plan::and_more;
 use crate::step::*;
-use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::client::Client;
 use crate::steps::work::contract::{
     AGREES, Contract, KEEPS, LIMIT, ONCE, READ, RECOVERS, Rules, WRITE,
 };
+use crate::steps::work::error::WorkError;
 use crate::timeline::Observed;
 use crate::timeline::work::{MessageFault, Sweep};
 use network::{Network, Selection};

@@ -46,8 +46,8 @@ pub(super) struct Network<'a> {
     pub taps: Taps,
     machines: Vec<Machine<'a>>,
     selection: Selection,
-    /// The suite that runs the commands.
-    from: Option<&'a str>,
+    /// The containers and sandboxes, without the one that runs the commands.
+    killable: BTreeSet<String>,
     /// The suites that should have a tap.
     tapped: BTreeSet<String>,
     owners: HashMap<IpAddr, String>,
@@ -67,7 +67,11 @@ impl<'a> Network<'a> {
             taps: Taps::default(),
             machines: machines.filter(|machine| machine.member.lives()).collect(),
             selection: Selection::new(clients, servers, &members),
-            from: cx.step.suite.as_deref(),
+            killable: members
+                .iter()
+                .map(|member| member.suite.clone())
+                .filter(|suite| cx.step.suite.as_ref() != Some(suite))
+                .collect(),
             tapped: members.iter().map(|member| member.suite.clone()).collect(),
             owners: HashMap::new(),
         }
@@ -82,6 +86,7 @@ impl<'a> Network<'a> {
     pub async fn open(&mut self) -> Result<(), Failure> {
         self.start_missing_taps().await?;
         self.tapped.retain(|suite| self.taps.contains(suite));
+        self.killable.retain(|suite| self.taps.contains(suite));
         self.refresh_addresses().await;
         Ok(())
     }
@@ -110,7 +115,9 @@ impl<'a> Network<'a> {
         for (suite, opened) in suites.into_iter().zip(join_all(openings).await) {
             match opened {
                 Ok(Some(tap)) => self.taps.insert(suite.clone(), tap),
-                Err(failure) if self.selection.has_server(suite) => {
+                Err(failure)
+                    if self.selection.has_server(suite) || self.selection.has_client(suite) =>
+                {
                     result = Err(failure.prefixed(format!("watch the messages of {suite}")))
                 }
                 _ => {}
@@ -163,13 +170,13 @@ impl<'a> Network<'a> {
             .owners
             .get(&message.client)
             .map_or(WRITER, String::as_str);
-        let may_kill = |suite: &str| suite != WRITER && self.from != Some(suite);
+
         let link = Link {
             client: self.name_service(client).into(),
             server: self.name_service(&server).into(),
             is_selected: self.selection.has_client(client) && self.selection.has_server(&server),
-            may_kill_client: may_kill(client),
-            may_kill_server: may_kill(&server),
+            may_kill_client: self.killable.contains(client),
+            may_kill_server: self.killable.contains(&server),
         };
         Sighting {
             link,

@@ -94,3 +94,103 @@ fn has_constant_anchors(runs: &[Vec<Named>], link: &Link) -> bool {
         .iter()
         .any(|count| counts.iter().filter(|other| *other == count).count() >= MOST_RUNS)
 }
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk_tools::links::tap::Message;
+
+    use super::super::naming::{Idle, Namer, Sighting};
+    use super::*;
+
+    /// Each word is a request with its reply, on one connection. One that ends with `#` has the id.
+    fn exchange(words: &str) -> Vec<Sighting> {
+        let sight = |word: &str, is_reply: bool| Sighting {
+            link: Link::default(),
+            client: "app".into(),
+            server: "db".into(),
+            message: Message {
+                at: 0,
+                connection: 1,
+                client: [10, 0, 0, 1].into(),
+                port: 1,
+                length: 10,
+                shape: word
+                    .bytes()
+                    .fold(0, |hash, byte| hash * 31 + u64::from(byte)),
+                is_reply,
+                has_id: word.ends_with('#') && !is_reply,
+                is_continuation: false,
+                verb: word.into(),
+            },
+        };
+        words
+            .split_whitespace()
+            .flat_map(|word| [sight(word, false), sight(word, true)])
+            .collect()
+    }
+
+    /// The stable requests, and whether the link is unstable.
+    fn learn_from(idle_words: &str, runs: [&str; CLEAN_RUNS]) -> (String, bool) {
+        let mut idle = Idle::default();
+        for sighting in exchange(idle_words) {
+            idle.add(&sighting);
+        }
+        let learnt = learn(&runs.map(|words| {
+            let mut namer = Namer::new(&idle);
+            exchange(words)
+                .iter()
+                .filter_map(|sighting| namer.name(sighting))
+                .collect()
+        }));
+        let requests = learnt
+            .messages
+            .iter()
+            .filter(|message| !message.sample.is_reply);
+        let labels: Vec<&str> = requests
+            .map(|message| message.sample.label.as_str())
+            .collect();
+        assert_eq!(learnt.messages.len(), 2 * labels.len());
+        (labels.join(" "), !learnt.unstable.is_empty())
+    }
+
+    #[test]
+    fn commit_of_the_work_is_told_from_those_of_a_poller() {
+        let runs = [
+            "ADD# COMMIT",
+            "POLL COMMIT ADD# COMMIT",
+            "ADD# COMMIT POLL COMMIT",
+            "POLL COMMIT POLL COMMIT ADD# COMMIT",
+            "ADD# COMMIT",
+        ];
+        assert_eq!(
+            learn_from("POLL COMMIT", runs),
+            ("ADD# COMMIT".into(), false)
+        );
+    }
+
+    #[test]
+    fn timer_that_the_idle_time_has_missed_adds_no_point() {
+        let plain = "ADD# COMMIT";
+        let timed = "TIMER COMMIT ADD# COMMIT";
+        assert_eq!(
+            learn_from("", [timed, plain, timed, plain, plain]),
+            (plain.into(), false)
+        );
+    }
+
+    #[test]
+    fn encrypted_messages_of_varying_length_are_counted() {
+        assert_eq!(
+            learn_from("", ["a z", "b z", "c z", "d z", "e z"]),
+            ("a z".into(), false)
+        );
+    }
+
+    #[test]
+    fn link_without_a_pattern_is_unstable() {
+        assert_eq!(
+            learn_from("", ["a", "b c", "d e f", "g", "h i"]),
+            (String::new(), true)
+        );
+    }
+}

@@ -8,8 +8,9 @@ use tokio::time::{Instant, timeout_at};
 use super::naming::{Idle, Named, Namer, Sighting};
 use super::network::Network;
 use super::points::{CLEAN_RUNS, Learnt, learn};
-use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
+use crate::steps::work::error::WorkError;
 use crate::timeline::work::{Problem, ProblemKind};
 
 /// It includes each timer that runs once a second. Slower ones appear in too few runs to count.

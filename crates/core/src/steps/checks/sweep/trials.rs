@@ -14,8 +14,9 @@ use super::network::Network;
 use super::recording::Recording;
 use crate::step::*;
 use crate::steps::faults::power::kill::Kill;
-use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
+use crate::steps::work::error::WorkError;
 use crate::timeline::work::{Message, MessageFault, Point, Problem, ProblemKind, Sweep};
 use crate::verdict::text::count_of;
 
@@ -204,6 +205,7 @@ impl Trials<'_, '_> {
             if strike != Strike::Missed {
                 targets.insert(id, point);
                 self.report.reached += 1;
+                self.report.outlasted += usize::from(strike == Strike::Outlasted);
                 return Ok(strike);
             }
             // A restart policy may have moved a member.

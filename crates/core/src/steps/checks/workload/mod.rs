@@ -5,6 +5,7 @@ mod check;
 mod client;
 mod decoder;
 mod durability;
+mod pace;
 mod reader;
 mod recovery;
 mod writers;
@@ -295,7 +296,7 @@ const KEYS: &[Key] = keys! {
     WRITE;
     READ;
     /// Time between two runs of `write`. Up to eight run at once.
-    every: DURATION, default "100ms to 500ms around each step, and more while nothing changes";
+    every: DURATION, default "twice the time of one piece of work, and more while nothing changes";
     /// The most runs of `write`.
     count: Count, default "10, or any number in `during`";
     LIMIT;

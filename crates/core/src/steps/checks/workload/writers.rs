@@ -7,21 +7,19 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::pace::Pace;
 use super::reader::{Reader, WAITING};
 use crate::step::*;
-use crate::steps::work::client::{Client, WorkError};
+use crate::steps::work::client::Client;
 use crate::steps::work::contract::{Contract, Rules};
+use crate::steps::work::error::WorkError;
 
 /// Some writes hang during a fault, and the others must still meet its end.
 const MAX_OPEN_WRITES: usize = 8;
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
-const LONGEST_INTERVAL: Duration = Duration::from_millis(500);
-/// Without `every`, the pause after an acknowledged write is this part of the time since the last step began or ended.
-/// A long outage of a worker then leaves about thirty jobs, and not a backlog that looks like a slow recovery.
-const SLOWDOWN: u32 = 6;
 /// The number of writes of a workload that has no steps beside it.
 const DEFAULT_COUNT: usize = 10;
 
@@ -69,10 +67,10 @@ impl Writers {
         grace: Duration,
     ) -> Result<Result<(), Failure>, Failure> {
         let client = Client::open(cx, &self.contract).await?;
-        let began = Instant::now();
-        if let Err(error) = client.begin(self.rules).await {
-            return client.conclude(Err(error), None).map(Ok);
-        }
+        let first = match client.begin(self.rules).await {
+            Ok(settled) => settled,
+            Err(error) => return client.conclude(Err(error), None).map(Ok),
+        };
         let (history, lines) = mpsc::channel(WAITING);
         let writing = Writing {
             cx,
@@ -81,7 +79,7 @@ impl Writers {
             history,
             end_of_input: reader.recovery.end_of_input.clone(),
             grace,
-            usual_time: began.elapsed(),
+            usual_time: first.write_time + first.lag,
         };
         let (result, ()) = tokio::try_join!(writing.run().map(Ok), reader.read(lines, cx.scope))?;
         reader.finish().await?;
@@ -128,21 +126,18 @@ impl Writing<'_> {
     }
 
     async fn write_until_end(&self) -> Result<(), WorkError> {
-        let fitted = self.usual_time.clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-        let mut ticks = interval(self.writers.every.unwrap_or(fitted));
+        let mut ticks = interval(self.writers.every.unwrap_or(SHORTEST_INTERVAL));
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut remaining = self.writers.count.unwrap_or(usize::MAX);
-        let mut acknowledged_at = None;
+        let mut pace = Pace::new(self.usual_time);
         let mut open = FuturesUnordered::new();
         while remaining > 0 || !open.is_empty() {
             tokio::select! {
                 biased;
                 () = self.end_of_input.cancelled() => break,
-                Some(is_acknowledged) = open.next() => if is_acknowledged? {
-                    acknowledged_at = Some(Instant::now());
-                },
+                Some(is_acknowledged) = open.next() => pace.is_refused = !is_acknowledged?,
                 _ = ticks.tick(), if remaining > 0 && open.len() < MAX_OPEN_WRITES => {
-                    if acknowledged_at.is_none_or(|at: Instant| at.elapsed() >= self.choose_pause()) {
+                    if self.is_due(&mut pace) {
                         remaining -= 1;
                         open.push(self.write_one());
                     }
@@ -157,29 +152,22 @@ impl Writing<'_> {
         Ok(())
     }
 
-    fn choose_pause(&self) -> Duration {
+    fn is_due(&self, pace: &mut Pace) -> bool {
         let evidence = self.cx.evidence();
-        match (
-            self.writers.every,
-            self.writers.count,
-            evidence.last_change(),
-        ) {
-            (None, None, Some((changed_at, _))) => {
-                let healed_at = evidence.circumstances(changed_at).healed.unwrap_or(0);
-                self.time_since(changed_at.max(healed_at)) / SLOWDOWN
-            }
-            _ => Duration::ZERO,
-        }
-    }
-
-    fn time_since(&self, moment: u64) -> Duration {
-        Duration::from_micros(self.cx.evidence().clock().now().saturating_sub(moment))
+        let now = evidence.clock().now();
+        let changed_at = evidence
+            .last_change()
+            .map(|(at, _)| at)
+            .max(evidence.circumstances(now).healed);
+        self.writers.every.is_some() || pace.claim(now, changed_at.unwrap_or(0))
     }
 
     /// A queue may deliver a job again some time after the fault.
     async fn await_late_effects(&self) {
-        let healed_at = self.cx.evidence().circumstances(0).healed;
-        let waited = healed_at.map_or(Duration::ZERO, |at| self.time_since(at));
+        let evidence = self.cx.evidence();
+        let now = evidence.clock().now();
+        let healed_at = evidence.circumstances(now).healed.unwrap_or(now);
+        let waited = Duration::from_micros(now.saturating_sub(healed_at));
         let wanted = self.writers.rules.once.unwrap_or_default();
         tokio::time::sleep(wanted.saturating_sub(waited)).await;
     }

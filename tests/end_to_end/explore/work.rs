@@ -1,0 +1,281 @@
+//! The commands `write` and `read` on sandboxes: in `explore`, in a workload and in a sweep.
+
+use std::time::{Duration, Instant};
+
+use banquet_test_kit::find_processes;
+use serde_json::{Value, json};
+
+use crate::support::{Project, ignore_without, processes, project_id, require};
+
+const WRITE: &str = "perl ask {{peers.shop.ports.8080}} POST";
+const READ: &str = "perl ask {{peers.shop.ports.8080}} GET";
+
+fn fixture() -> Project {
+    Project::copy_of("fixtures/double-charge")
+}
+
+/// In `steps`, `COMMANDS` stands for the keys `write` and `read`.
+fn with_steps(steps: &[&str]) -> Project {
+    let project = fixture();
+    let commands = format!("write: '{WRITE}', read: '{READ}'");
+    let added = format!(
+        "wait bank shop\n  - {}",
+        steps.join("\n  - ").replace("COMMANDS", &commands)
+    );
+    let text = project
+        .read("kitchen.yml")
+        .replace("wait bank shop", &added);
+    project.file("kitchen.yml", &text)
+}
+
+/// A workload whose store is a file of the project.
+fn with_workload(keys: &str) -> Project {
+    let step = format!("workload: {{every: 1ms, keeps: 300ms, recovers: 1s, {keys}}}");
+    let config = format!(
+        "driver: dummy\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}]\nmultisuites: [{{name: m, steps: [create a, {step}]}}]"
+    );
+    Project::new()
+        .file("kitchen.yml", &config)
+        .file("ids", "")
+        .script(
+            "add",
+            "#!/bin/sh\n[ \"$1\" = \"$KITCHEN_ID\" ] && echo $1 >>ids\n",
+        )
+}
+
+#[ignore_without("sandbox")]
+#[test]
+fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
+    let project = fixture();
+    let ran = project.kitchen("explore --fail-fast --budget 5m --format json --html report.html");
+    let ran = ran
+        .exits(10)
+        .complains("|<--X----|  reply to POST  <== a cut connection");
+    let finding = &serde_json::from_str::<Value>(&ran.out).unwrap()["findings"][0];
+    assert_eq!(
+        json!([
+            finding["rule"],
+            finding["members"],
+            finding["work"][0]["counts"],
+            finding["sweep"]["culprit"]
+        ]),
+        json!(["once", ["bank", "shop"], [2], {"message": 2, "fault": "cut"}])
+    );
+    assert!(
+        project
+            .read("report.html")
+            .contains("a cut connection at message 3.")
+    );
+    assert_eq!(processes(&project), 0);
+
+    let project = project.env("KITCHEN_YAML", finding["reproducer"].as_str().unwrap());
+    project.env("FIXED", "1").kitchen("test --gate").succeeds();
+}
+
+#[test]
+fn workload_ignores_other_lines_and_gives_the_id_only_once() {
+    let keys = "write: 'echo $KITCHEN_ID >>ids', read: 'echo id; cat ids; sed s/^/saw./ ids'";
+    with_workload(keys)
+        .kitchen("test")
+        .succeeds()
+        .prints("the rules hold for 12 writes");
+}
+
+#[test]
+fn workload_names_the_ids_that_are_damaged() {
+    for (read, rule, story) in [
+        (
+            "sed 3d ids",
+            "1 acknowledged write is lost",
+            "acknowledged; `read` lacks it",
+        ),
+        ("sed 3p ids", "rule `once`", "`read` shows it 2 times"),
+        (
+            "[cat ids, sed 3d ids]",
+            "rule `agrees`",
+            "`cat ids` shows it; `sed 3d ids` lacks it",
+        ),
+    ] {
+        let project = with_workload(&format!("write: ./add, read: {read}"));
+        let ran = project.kitchen("test").exits(10);
+        ran.prints_in_order(&[rule, project.read("ids").lines().nth(2).unwrap(), story]);
+    }
+}
+
+#[test]
+fn commands_that_break_their_contract_are_not_taken_for_lost_work() {
+    for (keys, message) in [
+        ("write: 'true', read: cat ids", "no written id appears"),
+        ("write: ./missing, read: cat ids", "`write` could not run"),
+        ("write: ./add, read: exit 4", "`read` fails: exit code 4"),
+        (
+            "write: ./add, read: sed s/^/id=/ ids",
+            "only among other text: id=",
+        ),
+        (
+            "write: ./add, read: cat ids ids",
+            "more than once, even without a fault",
+        ),
+        ("write: ./add, read: tail -n 5 ids", "returns only a page"),
+        (
+            "write: ./add, read: head -n 5 ids",
+            "not only the first page",
+        ),
+    ] {
+        with_workload(keys)
+            .kitchen("test")
+            .exits(10)
+            .prints(message)
+            .prints_no("rule `keeps`");
+    }
+}
+
+#[test]
+fn explore_needs_both_commands() {
+    let project = Project::copy_of("fixtures/explore");
+    project
+        .kitchen("explore --write ./order")
+        .exits(3)
+        .complains("need each other");
+}
+
+mod slow {
+    use super::*;
+
+    /// The tables of taps and all packet queues in the network of `process`.
+    fn describe_taps(process: u32) -> String {
+        let script = "nft list tables | grep banquet_tap; cat /proc/net/netfilter/nfnetlink_queue";
+        let mut command = std::process::Command::new("nsenter");
+        command.args([
+            "--net",
+            "--target",
+            &process.to_string(),
+            "sh",
+            "-c",
+            script,
+        ]);
+        String::from_utf8(command.output().unwrap().stdout).unwrap()
+    }
+
+    fn wait_until(event: &str, has_happened: impl Fn() -> bool) {
+        let began = Instant::now();
+        while !has_happened() {
+            assert!(
+                began.elapsed() < Duration::from_secs(60),
+                "{event} did not come"
+            );
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn read_may_print_a_million_ids() {
+        let keys = "write: ./add, read: 'seq 1000000; sed 3d ids'";
+        with_workload(keys)
+            .kitchen("test")
+            .exits(10)
+            .prints("1 acknowledged write is lost");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn page_ends_an_exploration_without_a_finding() {
+        require("sandbox");
+        for page in ["head -n 100", "tail -n 8"] {
+            let settings = format!("explore: {{read: '{READ} | {page}', budget: 10m}}");
+            let project = fixture()
+                .env("FIXED", "1")
+                .file("kitchen.local.yml", &settings);
+            let ran = project.start("explore").wait_while_it_prints();
+            ran.exits(3)
+                .complains("returns only a page")
+                .prints_no("Finding");
+        }
+    }
+
+    #[test]
+    #[ignore = "slow, needs user-sandbox"]
+    fn all_faults_reach_their_messages_without_root() {
+        require("user-sandbox");
+        let project = with_steps(&["sweep: {COMMANDS}"])
+            .env("FIXED", "1")
+            .as_ordinary_user();
+        let last = "[12/12] a kill of shop at message 4 (shop to (write): reply to POST): ok";
+        project
+            .kitchen("test --gate")
+            .succeeds()
+            .prints(last)
+            .prints_no("did not give up");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn held_reply_makes_the_shop_charge_again() {
+        require("sandbox");
+        let project = with_steps(&["sweep: {COMMANDS, faults: [hold], servers: bank}"]);
+        project
+            .kitchen("test")
+            .exits(10)
+            .prints("after a held reply at message 3");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn sweep_that_reaches_nothing_fails_even_if_a_failure_is_expected() {
+        require("sandbox");
+        let project = with_steps(&["{sweep: {COMMANDS, clients: bank}, expect_failure: true}"]);
+        project
+            .kitchen("test")
+            .exits(10)
+            .prints("has reached no message");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn writers_show_data_that_a_plain_fault_loses() {
+        require("sandbox");
+        let project = fixture().env("FIXED", "1");
+        project.write(
+            "kitchen.yml",
+            &project
+                .read("kitchen.yml")
+                .replace(", driver: {volumes: [/data]}", ""),
+        );
+        project.write(
+            "install.sh",
+            &(project.read("install.sh") + "mkdir -p /data\n"),
+        );
+        let ran = project
+            .start("explore --fail-fast --only bank --budget 10m")
+            .wait_while_it_prints();
+        ran.exits(10)
+            .prints("keeps-recreate-bank.yml")
+            .prints("it was there earlier");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox, root, nftables"]
+    fn thirty_kills_of_the_kitchen_leave_no_rule_and_no_held_packet() {
+        for requirement in ["sandbox", "root", "nftables"] {
+            require(requirement);
+        }
+        let project = with_steps(&["sweep: {COMMANDS, faults: [hold, cut]}"]).env("FIXED", "1");
+        project.kitchen("converge").succeeds();
+        let members = find_processes(&format!("--project={}", project_id(project.path())));
+        let list_taps = || {
+            members
+                .iter()
+                .map(|(process, _)| describe_taps(*process))
+                .collect::<String>()
+        };
+        for round in 0..30 {
+            let running = project.start("test --from 3 --destroy=never");
+            wait_until("the first rule", || list_taps().contains("banquet_tap"));
+            std::thread::sleep(Duration::from_millis(200) * round);
+            running.signal("KILL").wait();
+            wait_until("the end of all taps", || list_taps().is_empty());
+        }
+        project.kitchen("test --from 3 --destroy=never").succeeds();
+    }
+}
