@@ -60,7 +60,7 @@ fn volume_in_memory_keeps_its_data_and_is_freed_while_its_service_is_off() {
     project("", APPEND, steps)
         .kitchen("test")
         .exits(3)
-        .prints("volumes: memory");
+        .complains("volumes: memory");
     let project = project("volumes: memory", APPEND, steps);
     project.kitchen("test").succeeds();
     assert_nothing_is_left(&project);

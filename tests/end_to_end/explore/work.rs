@@ -125,7 +125,7 @@ fn commands_that_break_their_contract_are_not_taken_for_lost_work() {
         with_workload(keys)
             .kitchen("test")
             .exits(10)
-            .prints(message)
+            .complains(message)
             .prints_no("rule `keeps`");
     }
 }
@@ -229,6 +229,17 @@ mod slow {
             .kitchen("test")
             .exits(10)
             .prints("has reached no message");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn sweep_can_outlive_its_link() {
+        require("sandbox");
+        let project = with_steps(&["sweep: {COMMANDS, servers: queue, or_all: true}"]);
+        project
+            .kitchen("test")
+            .exits(10)
+            .prints_in_order(&["all others are swept", "rule `once`"]);
     }
 
     #[test]

@@ -176,14 +176,15 @@ impl Connections {
         let Some(waiting) = self.waiting.get_mut(&ends) else {
             return;
         };
-        // A client that times out closes the connection, or sends its next request on it.
-        let is_new_request = is_after(segment.end(), waiting.segment.acknowledged);
-        if waiting.is_held
-            && !is_outgoing(&packet)
-            && (is_new_request || segment.has_any(FIN | RST))
-        {
-            waiting.later.push(packet);
-            self.release(ends, true);
+        if waiting.is_held && !is_outgoing(&packet) {
+            // A client that times out closes the connection, or sends its next request on it.
+            if segment.has_any(FIN | RST) || is_after(segment.end(), waiting.segment.acknowledged) {
+                waiting.later.push(packet);
+                self.release(ends, true);
+            } else {
+                // The held reply has the acknowledgement of this request. Without another one, the client's kernel sends nothing new.
+                self.effects.push(Effect::Accept(packet));
+            }
         } else if waiting.later.len() < MAX_WAITING {
             waiting.later.push(packet);
         } else {

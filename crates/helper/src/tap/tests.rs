@@ -121,10 +121,10 @@ fn held_reply_passes_with_the_next_request_and_not_with_a_repetition() {
     wire.order("pass 1");
     wire.reply(500, "one");
     assert_eq!(wire.order("hold 1 9000"), "");
-    assert_eq!(wire.request(100, "GET"), "");
+    assert_eq!(wire.request(100, "GET"), "accept 100");
     assert_eq!(
         wire.request(103, "GET"),
-        "released true, accept 500, accept 100, message"
+        "released true, accept 500, message"
     );
 }
 

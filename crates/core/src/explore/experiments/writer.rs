@@ -295,7 +295,14 @@ impl<'a> Writer<'a> {
             finding.message, finding.hint
         );
         let setup = self.setup();
-        let steps = self.render_steps(setup.iter().chain(lines));
+        let mut steps = self.render_steps(setup.iter().chain(lines));
+        // The fix may remove the link.
+        for keys in steps
+            .iter_mut()
+            .filter_map(|(_, step)| step.get_mut("sweep"))
+        {
+            keys["or_all"] = true.into();
+        }
         let stack = self.stack;
         stack
             .template

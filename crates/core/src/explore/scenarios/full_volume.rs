@@ -20,7 +20,7 @@ pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
         Script::new([fault], [])
     },
     hazards: &[Hazard::Own("no space")],
-    worth: 3.0,
+    worth: 2.5,
     // Work piles up meanwhile, and that alone may be the cause.
     milder: |cast| vec![BACKLOG.on(&cast.target)],
     ..FULL

@@ -58,7 +58,8 @@ pub(in crate::explore) static SWEEP_SERVER: Scenario = Scenario {
 const SWEEP: Scenario = Scenario {
     casts: Survey::links_of_work,
     cost: Duration::from_secs(25),
-    worth: 4.0,
+    // Plain faults beside writers show many of the same bugs, and are quicker.
+    worth: 2.5,
     milder: |cast| vec![Experiment::new(&SWEEP_CUT, Form::Plain, cast.clone())],
     writers: Writers::Own,
     ..Scenario::BASE

@@ -55,6 +55,9 @@ impl Declare for SweepStep {
                 clients: NAMES, default "all, and the command `write`";
                 /// Only the connections to these members get faults.
                 servers: NAMES, default "all";
+                /// If the work does not use these connections, or these members are gone, all others get the faults. A
+                /// test of a bug then outlives a fix that takes another way.
+                or_all: Flag, default "false";
                 /// The longest time for which `hold` waits for the client to give up.
                 hold: DURATION, default "10s";
                 /// No fault begins after this time. The remaining ones are listed as not covered.
@@ -88,6 +91,7 @@ impl Declare for SweepStep {
             program: Program {
                 faults: read_faults(fields)?,
                 rules: Rules::read(fields),
+                may_widen: fields.flag("or_all"),
                 hold: fields.span("hold").unwrap_or(Duration::from_secs(10)),
                 budget: fields.span("budget"),
             },
@@ -162,7 +166,7 @@ impl Describe for SweepStep {
         };
         let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
         for name in self.clients.iter().chain(&self.servers) {
-            if meant(name, &members).is_empty() {
+            if meant(name, &members).is_empty() && !self.program.may_widen {
                 let suites: Vec<&str> =
                     members.iter().map(|member| member.suite.as_str()).collect();
                 return requirements.refuse_file(

@@ -23,11 +23,15 @@ pub(super) struct Learnt {
     pub unstable: Vec<Link>,
 }
 
-pub(super) fn learn(runs: &[Vec<Named>]) -> Learnt {
-    let mut counts: HashMap<&Name, usize> = HashMap::new();
-    for name in runs.iter().flatten().flat_map(|message| &message.names) {
-        *counts.entry(name).or_default() += 1;
+impl Learnt {
+    pub fn has_selected_link(&self) -> bool {
+        let stable = self.messages.iter().map(|message| &message.sample.link);
+        stable.chain(&self.unstable).any(|link| link.is_selected)
     }
+}
+
+pub(super) fn learn(runs: &[Vec<Named>]) -> Learnt {
+    let counts = count_names(runs.iter().flatten().flat_map(|message| &message.names));
     let links: IndexSet<&Link> = runs.iter().flatten().map(|message| &message.link).collect();
     let mut countable = links.clone();
     countable.retain(|link| has_constant_anchors(runs, link));
@@ -44,6 +48,37 @@ pub(super) fn learn(runs: &[Vec<Named>]) -> Learnt {
             .cloned()
     };
 
+    // A stray message can have the second name of a stable one, but only in few runs.
+    let chosen: Vec<Name> = runs.iter().flatten().filter_map(choose_name).collect();
+    let votes = count_names(chosen.iter());
+    let is_common = |name: &Name| {
+        2 * votes[name] > CLEAN_RUNS || (name.follows_id() && votes[name] >= SOME_RUNS)
+    };
+    let messages = merge_runs(runs, |message| choose_name(message).filter(is_common));
+    let is_unstable = |link: &&Link| {
+        let has_stray =
+            |run: &&Vec<Named>| list_anchors(run, link).any(|anchor| choose_name(anchor).is_none());
+        runs.iter().filter(has_stray).count() >= MOST_RUNS
+    };
+    Learnt {
+        messages,
+        unstable: links.into_iter().filter(is_unstable).cloned().collect(),
+    }
+}
+
+fn count_names<'a>(names: impl Iterator<Item = &'a Name>) -> HashMap<&'a Name, usize> {
+    let mut counts = HashMap::new();
+    for name in names {
+        *counts.entry(name).or_default() += 1;
+    }
+    counts
+}
+
+/// A message that earlier runs lack goes behind the one that it has followed.
+fn merge_runs(
+    runs: &[Vec<Named>],
+    stable_name: impl Fn(&Named) -> Option<Name>,
+) -> Vec<StableMessage> {
     let mut messages: Vec<StableMessage> = Vec::new();
     for run in runs {
         let mut position = 0;
@@ -53,11 +88,7 @@ pub(super) fn learn(runs: &[Vec<Named>]) -> Learnt {
                 .position(|known| message.names.contains(&known.name))
             {
                 position = known + 1;
-            } else if let Some(name) = choose_name(message)
-                && !messages
-                    .iter()
-                    .any(|known| known.sample.names.contains(&name))
-            {
+            } else if let Some(name) = stable_name(message) {
                 messages.insert(
                     position,
                     StableMessage {
@@ -69,15 +100,7 @@ pub(super) fn learn(runs: &[Vec<Named>]) -> Learnt {
             }
         }
     }
-    let is_unstable = |link: &&Link| {
-        let has_stray =
-            |run: &&Vec<Named>| list_anchors(run, link).any(|anchor| choose_name(anchor).is_none());
-        runs.iter().filter(has_stray).count() >= MOST_RUNS
-    };
-    Learnt {
-        messages,
-        unstable: links.into_iter().filter(is_unstable).cloned().collect(),
-    }
+    messages
 }
 
 fn list_anchors<'a>(run: &'a [Named], link: &'a Link) -> impl Iterator<Item = &'a Named> {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::naming::{Name, Named, Namer, Sighting};
+use super::naming::{Link, Name, Named, Namer, Sighting};
 use super::network::Network;
 use super::recording::Recording;
 use crate::step::*;
@@ -30,6 +30,8 @@ const RELEASE_LIMIT: Duration = Duration::from_secs(30);
 pub(super) struct Program {
     pub faults: Vec<MessageFault>,
     pub rules: Rules,
+    /// Whether all links stand in for selected ones that the work does not use.
+    pub may_widen: bool,
     pub hold: Duration,
     pub budget: Option<Duration>,
 }
@@ -53,7 +55,12 @@ enum Strike {
 
 impl Trials<'_, '_> {
     pub async fn run(mut self) -> Result<(), WorkError> {
-        let points = self.plan();
+        let is_widened = self.program.may_widen && !self.recording.learnt.has_selected_link();
+        if is_widened {
+            let text = "the work does not use the chosen links, so all others are swept";
+            self.cx.report().note(text.into()).await;
+        }
+        let points = self.plan(|link| link.is_selected || is_widened);
         let plan = format!(
             "one piece of work has {}; trying {}",
             count_of(self.report.messages.len(), "message"),
@@ -78,7 +85,7 @@ impl Trials<'_, '_> {
     }
 
     /// Describes the messages in the report, and returns the points in the order of the faults.
-    fn plan(&mut self) -> Vec<Point> {
+    fn plan(&mut self, is_swept: impl Fn(&Link) -> bool) -> Vec<Point> {
         let learnt = &self.recording.learnt;
         let samples: Vec<&Named> = learnt
             .messages
@@ -89,7 +96,7 @@ impl Trials<'_, '_> {
             .iter()
             .map(|sample| describe_message(sample))
             .collect();
-        for link in learnt.unstable.iter().filter(|link| link.is_selected) {
+        for link in learnt.unstable.iter().filter(|link| is_swept(link)) {
             self.report.gaps.push(format!(
                 "messages of {} > {} differ from run to run",
                 link.client, link.server
@@ -97,7 +104,8 @@ impl Trials<'_, '_> {
         }
         let mut points = Vec::new();
         for &fault in &self.program.faults {
-            let fitting = (0..samples.len()).filter(|index| fits(fault, samples[*index]));
+            let fitting = (0..samples.len())
+                .filter(|index| is_swept(&samples[*index].link) && fits(fault, samples[*index]));
             points.extend(fitting.map(|message| Point { message, fault }));
         }
         let servers = points
@@ -306,13 +314,12 @@ impl Trials<'_, '_> {
 }
 
 fn fits(fault: MessageFault, message: &Named) -> bool {
-    message.link.is_selected
-        && match fault {
-            MessageFault::Cut => true,
-            MessageFault::Hold => message.is_reply,
-            MessageFault::KillClient => message.link.may_kill_client,
-            MessageFault::KillServer => message.link.may_kill_server,
-        }
+    match fault {
+        MessageFault::Cut => true,
+        MessageFault::Hold => message.is_reply,
+        MessageFault::KillClient => message.link.may_kill_client,
+        MessageFault::KillServer => message.link.may_kill_server,
+    }
 }
 
 fn describe_message(sample: &Named) -> Message {

@@ -34,6 +34,13 @@ pub(super) struct Writers {
 impl Writers {
     pub fn read(fields: &mut Fields<'_, '_>, is_beside: bool) -> Result<Option<Self>, Incomplete> {
         let Some(contract) = Contract::read(fields)? else {
+            for key in [
+                "every", "count", "limit", "keeps", "once", "agrees", "recovers",
+            ] {
+                if let Some(node) = fields.take(key) {
+                    fields.wrong::<()>(key, node, "left out without `write` and `read`");
+                }
+            }
             return Ok(None);
         };
         if fields.take("command").or(fields.take("check")).is_some() {
