@@ -223,6 +223,12 @@ pub fn headline(results: &Exploration) -> String {
         );
     }
     let hit = results.list_hit_services().len();
+    if hit == 0 && !results.request.is_empty() {
+        return format!(
+            "{findings} in {done} of {}, all on links",
+            count_of(planned, "experiment")
+        );
+    }
     let chosen = hit + results.not_covered.without_fault.len();
     format!(
         "{findings} in {done} of {}, on {hit} of {}",

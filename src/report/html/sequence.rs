@@ -22,7 +22,9 @@ pub(super) fn draw(messages: &[Message], culprit: Option<Point>) -> Markup {
         .iter()
         .find_map(|arrow| Some((arrow.number, arrow.fault.as_ref()?)));
     let caption = match marked {
-        Some((number, fault)) => format!("The damage came from {fault} at message {number}."),
+        Some((number, fault)) => {
+            format!("A run without faults. The damage came from {fault} at message {number}.")
+        }
         None => "The messages that the clean runs have in common.".into(),
     };
     let width = column * diagram.participants.len() + column / 2;

@@ -206,7 +206,7 @@ mod slow {
             .kitchen("test --gate")
             .succeeds()
             .prints(last)
-            .prints_no("did not give up");
+            .prints_no("give up");
     }
 
     #[test]
@@ -240,6 +240,35 @@ mod slow {
             .kitchen("test")
             .exits(10)
             .prints_in_order(&["all others are swept", "rule `once`"]);
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn cut_finds_a_bug_that_only_one_replica_has() {
+        require("sandbox");
+        for broken in ["shop", "shop2"] {
+            let write = "write: './either {{peers.shop.ports.8080}} {{peers.shop2.ports.8080}}'";
+            let sweep = format!("sweep: {{{write}, read: '{READ}', servers: bank, faults: cut}}");
+            let project = with_steps(&["converge shop2", "wait shop2", &sweep]);
+            let config = project.read("kitchen.yml").replace(
+                "\nsuites:",
+                "\nsuites:\n- {name: shop2, ready: {port: 8080}}",
+            );
+            let install = project.read("install.sh").replace(
+                "set -eu",
+                &format!("[ $KITCHEN_SUITE_NAME = {broken} ] || set -- 1"),
+            );
+            let program = project.read("app/shop");
+            let either = "#!/bin/sh\n[ $(($3 % 2)) = 0 ] || shift\nperl ask $1 POST $KITCHEN_ID\n";
+            project
+                .file("kitchen.yml", &config)
+                .file("install.sh", &install)
+                .file("app/shop2", &program)
+                .script("either", either)
+                .kitchen("test")
+                .exits(10)
+                .prints("rule `once`");
+        }
     }
 
     #[test]

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::experiments::script::Phase;
 use super::experiments::writer::{PORT_WAIT, Writer};
-use super::findings::contract::refuse_commands;
+use super::findings::contract::{find_stalled_read, refuse_commands, refuse_page};
 use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab, Observation};
 use super::lab::output::{Shapes, WORKSTATION};
 use super::rules::list_crashed;
@@ -286,6 +286,10 @@ fn explain_failure(
 ) -> Option<Failure> {
     let trace = &seen.trace;
     let failure = trace.failure()?;
+    let has_worked = !writer.setup_time.is_zero() && writer.stack.release.is_none();
+    if has_worked && let Some((_, lines)) = find_stalled_read(trace) {
+        return Some(refuse_page(lines));
+    }
     if let Some(problem) = trace.work_problem()
         && list_crashed(trace).is_empty()
     {
@@ -306,7 +310,7 @@ fn explain_failure(
             "the check is flaky without any fault: it has passed, and then failed",
             failure.message.clone(),
             if writer.stack.is_checked_by_work() {
-                "Each `--write` must succeed, and `--read` must print all ids, and not only the first page.".into()
+                "Each `--write` must succeed while nothing is broken.".into()
             } else {
                 "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.".into()
             },

@@ -266,12 +266,7 @@ impl Exploration {
             self.request.clone_from(&sweep.messages);
         }
         let mut gaps = sweep.gaps.clone();
-        if sweep.outlasted > 0 {
-            gaps.push(format!(
-                "the client did not give up on {} of {} held replies",
-                sweep.outlasted, sweep.reached
-            ));
-        }
+        gaps.extend(sweep.describe_outlasted());
         if !gaps.is_empty() {
             self.not_covered.messages.insert(experiment.into(), gaps);
         }

@@ -64,7 +64,10 @@ impl<'a> Diagram<'a> {
             .iter()
             .map(|name| format!("{name:width$}"))
             .collect();
-        let mut lines = vec![format!("     {}", names.concat().trim_end())];
+        let mut lines = vec![
+            "The messages of a run without faults:".into(),
+            format!("     {}", names.concat().trim_end()),
+        ];
         let culprit = self.arrows.iter().position(|arrow| arrow.fault.is_some());
         let first = culprit.unwrap_or(0).saturating_sub(MAX_ROWS / 2);
         let first = first.min(self.arrows.len().saturating_sub(MAX_ROWS));

@@ -158,7 +158,7 @@ impl Problem {
                 "If the cluster needs more time, raise `recovers`. A `read` must print all ids, and not only the first page."
             }
             ProblemKind::Unusable => {
-                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. `read` must print the id of each effect, alone on a line."
+                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. `read` must print the id of each effect, alone on a line, and not only a page of them."
             }
             ProblemKind::Paged => {
                 "Let it print all ids: follow the pages, raise their size, or ask the database."
@@ -195,6 +195,15 @@ impl Message {
 }
 
 impl Sweep {
+    pub fn describe_outlasted(&self) -> Option<String> {
+        (self.outlasted > 0).then(|| {
+            format!(
+                "a client was not seen to give up on {} of the held replies",
+                self.outlasted
+            )
+        })
+    }
+
     /// A noun phrase, such as "a cut connection at message 6 (db to app: reply to COMMIT)".
     pub fn describe(&self, point: Point) -> String {
         let Some(message) = self.messages.get(point.message) else {

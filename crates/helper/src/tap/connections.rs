@@ -182,7 +182,8 @@ impl Connections {
                 waiting.later.push(packet);
                 self.release(ends, true);
             } else {
-                // The held reply has the acknowledgement of this request. Without another one, the client's kernel sends nothing new.
+                // The held reply has the acknowledgement of this request. Without another one,
+                // the client's kernel sends nothing new.
                 self.effects.push(Effect::Accept(packet));
             }
         } else if waiting.later.len() < MAX_WAITING {

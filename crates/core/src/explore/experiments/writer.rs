@@ -332,35 +332,34 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// The search suspects missing work after the limit of its rule, and a reproducer waits until that is damage.
+    /// Missing work gets as much time as a failing check. A double is damage as soon as its limit has passed.
     pub fn work_limits(&self, purpose: Purpose) -> WorkLimits {
         let settings = &self.stack.settings;
-        let mut limits = WorkLimits::default();
-        for rule in rules::ALL
-            .iter()
-            .filter(|rule| rule.is_about_work() && settings.is_on(rule))
-        {
+        let window = |rule: &Rule| {
             let limit = settings.limit(rule);
-            let is_patient = purpose != Purpose::Search && rule.family == KEEPS.family;
-            limits.0.insert(
-                rule.key,
-                if is_patient {
-                    settings.patience(rule, limit)
+            purpose.window(limit, settings.patience(rule, limit))
+        };
+        let mut limits = WorkLimits::default();
+        for rule in rules::ALL {
+            if rule.is_about_work() && settings.is_on(rule) {
+                let limit = if rule.family == KEEPS.family {
+                    window(rule)
                 } else {
-                    limit
-                },
-            );
+                    settings.limit(rule)
+                };
+                limits.0.insert(rule.key, limit);
+            }
         }
-        let limit = settings.limit(&RECOVERS);
-        let window = purpose.window(limit, settings.patience(&RECOVERS, limit));
         let slowest_repair = limits.0.get(KEEPS.key).copied().unwrap_or_default();
-        limits.0.insert(RECOVERS.key, window.max(slowest_repair));
+        limits
+            .0
+            .insert(RECOVERS.key, window(&RECOVERS).max(slowest_repair));
         limits
     }
 
     /// Shows without any fault that `write` and `read` keep their contract for so many writes.
     pub fn work_control(&self, count: usize) -> Line {
-        let mut limits = self.work_limits(Purpose::Search);
+        let mut limits = self.work_limits(Purpose::Reproduce(Severity::Delay));
         // In the first setup, it also waits for the start of the cluster.
         if self.setup_time.is_zero() {
             limits

@@ -63,12 +63,18 @@ pub(in crate::explore) async fn rule_out_page(
         return Ok(());
     }
     shared.results.borrow_mut().unconfirmed.clear();
-    let summary = format!("`read` returns only a page: it stays at {length}, even without a fault");
-    Err(refuse_commands(&Problem::new(ProblemKind::Paged, summary)))
+    Err(refuse_page(lines))
+}
+
+pub(in crate::explore) fn refuse_page(lines: usize) -> Failure {
+    let length = count_of(lines, "line");
+    let summary =
+        format!("`read` stays at {length} and lacks new ids, so it probably returns only a page");
+    refuse_commands(&Problem::new(ProblemKind::Paged, summary))
 }
 
 /// Its position, and its lines.
-fn find_stalled_read(trace: &Trace) -> Option<(usize, usize)> {
+pub(in crate::explore) fn find_stalled_read(trace: &Trace) -> Option<(usize, usize)> {
     let report = trace.failed_work()?;
     let read = report.stalled_read?;
     Some((read, *report.most_lines.get(read)?))

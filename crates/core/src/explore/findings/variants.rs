@@ -36,6 +36,10 @@ pub(super) fn list_milder(experiment: &Experiment, symptom: &Symptom) -> Vec<Exp
         index += 1;
     }
     list.reverse();
+    // A plain fault would damage the work only by luck.
+    if experiment.scenario.is_sweep() && symptom.rule.is_about_work() {
+        list.retain(|milder| milder.scenario.is_sweep());
+    }
     if experiment.scenario.is_distinct
         && symptom.breach.members.is_empty()
         && !symptom.rule.is_about_service
@@ -104,14 +108,15 @@ pub(super) fn to_rounds<'a>(
 /// The cheapest first. `history` has the experiments that the machines had been through.
 pub(super) fn list_harsher(experiment: &Experiment, history: &[Experiment]) -> Vec<Rounds> {
     let mut list = Vec::new();
-    if experiment.scenario.needs_work() {
-        return vec![repeat(experiment)];
-    }
-    if !experiment.is_long() && !experiment.needs_luck() {
+
+    if !experiment.is_long() && !experiment.needs_luck() && !experiment.scenario.is_sweep() {
         list.push(repeat(experiment));
     }
     // Damage such as a leak adds up over brief experiments, and a long one does as much.
-    if experiment.form == Form::Plain && experiment.scenario.effect != Effect::Replaces {
+    if experiment.form == Form::Plain
+        && experiment.scenario.effect != Effect::Replaces
+        && !experiment.scenario.needs_work()
+    {
         list.push(Rounds::once(&experiment.with_form(Form::Long)));
     }
     if !history.is_empty() {

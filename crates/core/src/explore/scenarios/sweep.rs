@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::kill::KILL;
 use crate::explore::experiments::experiment::{
     Effect, Experiment, Form, Hazard, Scenario, Writers,
 };
@@ -43,6 +44,7 @@ pub(in crate::explore) static SWEEP_CLIENT: Scenario = Scenario {
     effect: Effect::AtMessages(MessageFault::KillClient),
     hazards: &[Hazard::Own("crash of a client")],
     worth: 8.0,
+    milder: |cast| vec![sweep_with_cuts(cast), KILL.on(&cast.target)],
     ..SWEEP
 };
 
@@ -52,6 +54,7 @@ pub(in crate::explore) static SWEEP_SERVER: Scenario = Scenario {
     steps: |cast, _| write_sweep(cast, MessageFault::KillServer),
     effect: Effect::AtMessages(MessageFault::KillServer),
     hazards: &[Hazard::Own("crash of a server")],
+    milder: |cast| vec![sweep_with_cuts(cast), KILL.on(&cast.other)],
     ..SWEEP
 };
 
@@ -60,10 +63,14 @@ const SWEEP: Scenario = Scenario {
     cost: Duration::from_secs(25),
     // Plain faults beside writers show many of the same bugs, and are quicker.
     worth: 2.5,
-    milder: |cast| vec![Experiment::new(&SWEEP_CUT, Form::Plain, cast.clone())],
+    milder: |cast| vec![sweep_with_cuts(cast)],
     writers: Writers::Own,
     ..Scenario::BASE
 };
+
+fn sweep_with_cuts(cast: &Cast) -> Experiment {
+    Experiment::new(&SWEEP_CUT, Form::Plain, cast.clone())
+}
 
 fn describe(cast: &Cast, fault: MessageFault) -> String {
     let client = &cast.target.name;

@@ -10,7 +10,8 @@ pub(crate) struct FillVolumes {}
 impl Declare for FillVolumes {
     const FORM: Form = Form {
         meaning: "Fills the named volumes of Compose services. It needs `volumes: memory` in the key `compose`, so it \
-                  never fills a disk. Unlike `fill`, it needs no shell, and outlasts a restart.",
+                  never fills a disk. Unlike `fill`, it needs no shell, and outlasts a restart. A file can still grow \
+                  to the end of its last block, so write several kilobytes meanwhile.",
         declared_keys: keys! { FOR; },
         example: "- during: fill-volumes db\n  steps: [verify web1]",
         ..Form::fault("fill-volumes MEMBERS")

@@ -104,7 +104,7 @@ impl<'a> Client<'a> {
         if faults.is_empty() {
             return String::new();
         }
-        format!(" under `{}`", faults.join("` and `"))
+        format!(" under {}", faults.join(" and "))
     }
 
     /// Brings the book up to date.

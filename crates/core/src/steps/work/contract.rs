@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::file_keys::LIMIT_OR_OFF;
 use crate::step::*;
 
+const HELP: &str = "write them like `{write: ./order, read: ./list-orders}`";
 pub(crate) const ID_VARIABLE: &str = "KITCHEN_ID";
 pub(crate) const REPAIR_TIME: Duration = Duration::from_secs(30);
 
@@ -72,15 +73,13 @@ impl Contract {
                     limit,
                 }))
             }
-            _ => Err(Self::explain_absence()),
+            Some(_) => Err(incomplete("`write` without the key `read`", HELP)),
+            None => Err(incomplete("`read` without the key `write`", HELP)),
         }
     }
 
     pub fn explain_absence() -> Incomplete {
-        incomplete(
-            "it needs both `write` and `read`",
-            "write them like `{write: ./order, read: ./list-orders}`",
-        )
+        incomplete("it needs both `write` and `read`", HELP)
     }
 
     pub fn to_command(&self) -> UserCommand<'_> {

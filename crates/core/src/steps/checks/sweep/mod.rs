@@ -2,19 +2,20 @@
 //!
 //! The `network` reports the messages of all members. `naming` gives each one names that stay the same from one piece
 //! of work to the next, the `recording` collects them from clean runs, and `points` keeps the stable ones. The `trials`
-//! then set each fault at each of these.
+//! then `strike` each of these with each fault.
 
 mod naming;
 mod network;
 mod points;
 mod recording;
+mod strike;
 mod trials;
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::matrix::steps::names::meant;
 use crate::plan::and_more;
 use crate::step::*;
 use crate::steps::work::client::Client;
@@ -24,7 +25,7 @@ use crate::steps::work::contract::{
 use crate::steps::work::error::WorkError;
 use crate::timeline::Observed;
 use crate::timeline::work::{MessageFault, Sweep};
-use network::{Network, Selection};
+use network::{Network, Selection, find_suites};
 use trials::{Program, Trials};
 
 #[derive(Serialize, Deserialize)]
@@ -166,7 +167,7 @@ impl Describe for SweepStep {
         };
         let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
         for name in self.clients.iter().chain(&self.servers) {
-            if meant(name, &members).is_empty() && !self.program.may_widen {
+            if find_suites(name, &members).is_empty() && !self.program.may_widen {
                 let suites: Vec<&str> =
                     members.iter().map(|member| member.suite.as_str()).collect();
                 return requirements.refuse_file(
@@ -230,6 +231,8 @@ impl SweepStep {
             report,
             recording: &recording,
             program: &self.program,
+            targets: HashMap::new(),
+            slowest_repair: Duration::ZERO,
         }
         .run()
         .await
@@ -240,6 +243,11 @@ async fn report_pass(cx: StepContext<'_>, client: &Client<'_>, report: &Sweep) {
     cx.report().note(client.describe_pass()).await;
     for gap in &report.gaps {
         cx.report().note(format!("not covered: {gap}")).await;
+    }
+    if let Some(gap) = report.describe_outlasted() {
+        let text = format!("not covered: {gap}. If it has a timeout, raise `hold` above that.");
+        cx.report().note(text.clone()).await;
+        cx.evidence().record(Observed::Caveat { text });
     }
     if let Some(first) = report.gaps.first() {
         cx.evidence().record(Observed::FaultIneffective {

@@ -11,6 +11,20 @@ use crate::matrix::steps::names::{meant, stem};
 use crate::step::*;
 use crate::timeline::work::WRITER;
 
+/// Besides suites, patterns and roles, it takes the name that a diagram gives to replicas.
+pub(super) fn find_suites<'m>(name: &str, members: &[&'m Instance]) -> Vec<&'m str> {
+    let mut suites = meant(name, members);
+    if suites.is_empty() {
+        suites.extend(
+            members
+                .iter()
+                .map(|member| member.suite.as_str())
+                .filter(|suite| stem(suite) == name),
+        );
+    }
+    suites
+}
+
 /// The suites whose connections get faults. `None` stands for all.
 pub(super) struct Selection {
     clients: Option<BTreeSet<String>>,
@@ -20,7 +34,7 @@ pub(super) struct Selection {
 impl Selection {
     pub fn new(clients: &[String], servers: &[String], members: &[&Instance]) -> Self {
         let resolve = |names: &[String]| {
-            let suites = names.iter().flat_map(|name| meant(name, members));
+            let suites = names.iter().flat_map(|name| find_suites(name, members));
             (!names.is_empty()).then(|| suites.map(String::from).collect())
         };
         Self {
@@ -80,6 +94,24 @@ impl<'a> Network<'a> {
     pub fn member(&self, suite: &str) -> Option<&'a Member> {
         let mut members = self.machines.iter().map(|machine| machine.member);
         members.find(|member| member.instance.suite == suite)
+    }
+
+    /// The members that can be a side of `link`.
+    pub fn list_suites(&self, link: &Link) -> BTreeSet<String> {
+        let is_side = |suite: &&String| {
+            let service = self.name_service(suite);
+            let is_client =
+                service == link.client && (!link.is_selected || self.selection.has_client(suite));
+            is_client
+                || (service == link.server
+                    && (!link.is_selected || self.selection.has_server(suite)))
+        };
+        self.machines
+            .iter()
+            .map(|machine| &machine.instance().suite)
+            .filter(is_side)
+            .cloned()
+            .collect()
     }
 
     /// Taps all members, so that the diagram shows the whole request.

@@ -1,19 +1,16 @@
 //! Sets each fault at each message, each time in a new piece of work, until one does damage.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use banquet_sdk::wording::time;
-use banquet_sdk_tools::links::tap::{Decision, Report};
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, timeout};
-use tokio_util::sync::CancellationToken;
+use tokio::time::Instant;
 
-use super::naming::{Link, Name, Named, Namer, Sighting};
+use super::naming::{Link, Named, Sighting};
 use super::network::Network;
 use super::recording::Recording;
+use super::strike::{Strike, Striker};
 use crate::step::*;
-use crate::steps::faults::power::kill::Kill;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
 use crate::steps::work::error::WorkError;
@@ -23,8 +20,6 @@ use crate::verdict::text::count_of;
 /// A point gets so many pieces of work. Each waits longer for the message, by `PATIENCE`.
 const ATTEMPTS: u32 = 4;
 const PATIENCE: Duration = Duration::from_millis(400);
-/// The time in which a tap must report the end of a hold.
-const RELEASE_LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Program {
@@ -43,14 +38,9 @@ pub(super) struct Trials<'t, 'a> {
     pub recording: &'t Recording,
     pub program: &'t Program,
     pub report: &'t mut Sweep,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Strike {
-    Missed,
-    Hit,
-    /// The client has waited for a held reply to the end.
-    Outlasted,
+    /// The point of each id that has met a fault.
+    pub targets: HashMap<String, Point>,
+    pub slowest_repair: Duration,
 }
 
 impl Trials<'_, '_> {
@@ -67,14 +57,14 @@ impl Trials<'_, '_> {
             count_of(points.len(), "point")
         );
         self.cx.report().note(plan).await;
-        let mut targets = HashMap::new();
-        let result = self.try_points(&points, &mut targets).await;
+
+        let result = self.try_points(&points).await;
         match &result {
             Ok(()) => self.report.culprit = None,
             Err(WorkError::Problem(problem)) => match (problem.kind, &problem.pieces[..]) {
                 // A second delivery can come several points later.
-                (ProblemKind::Doubled, [only]) if targets.contains_key(&only.id) => {
-                    self.report.culprit = targets.remove(&only.id)
+                (ProblemKind::Doubled, [only]) if self.targets.contains_key(&only.id) => {
+                    self.report.culprit = self.targets.remove(&only.id);
                 }
                 (ProblemKind::Paged, _) => self.report.culprit = None,
                 _ => {}
@@ -115,202 +105,131 @@ impl Trials<'_, '_> {
         points
     }
 
-    /// `targets` gets the point of each id that has met a fault.
-    async fn try_points(
-        &mut self,
-        points: &[Point],
-        targets: &mut HashMap<String, Point>,
-    ) -> Result<(), WorkError> {
-        let rules = self.program.rules;
+    async fn try_points(&mut self, points: &[Point]) -> Result<(), WorkError> {
         let began = Instant::now();
-        let mut slowest_repair = Duration::ZERO;
         for (index, &point) in points.iter().enumerate() {
             if self
                 .program
                 .budget
                 .is_some_and(|budget| began.elapsed() >= budget)
             {
-                self.report.gaps.push(format!(
-                    "the budget of the sweep ended before {}",
-                    count_of(points.len() - index, "point")
-                ));
+                let rest = count_of(points.len() - index, "point");
+                self.report
+                    .gaps
+                    .push(format!("the budget of the sweep ended before {rest}"));
                 break;
             }
             let name = self.report.describe(point);
-            let point_began = Instant::now();
-            let strike = self.reach(point, targets).await?;
-            if self.client.settle(rules).await?.needed_repair {
-                slowest_repair = slowest_repair.max(point_began.elapsed());
-            }
+            let strike = self.try_point(point).await?;
+            self.report.reached += usize::from(strike != Strike::Missed);
             let result = match strike {
-                Strike::Hit => "ok".into(),
-                Strike::Outlasted => format!(
-                    "ok, but the client did not give up within {} (`hold`)",
-                    time(self.program.hold)
-                ),
+                Strike::Hit => "ok",
+                Strike::Outlasted => {
+                    self.report.outlasted += 1;
+                    "ok, but the client was not seen to give up"
+                }
                 Strike::Missed => {
                     self.report.gaps.push(format!("{name} was not reached"));
-                    "not reached".into()
+                    "not reached"
                 }
             };
-            self.cx
-                .report()
-                .note(format!("[{}/{}] {name}: {result}", index + 1, points.len()))
-                .await;
+            let progress = format!("[{}/{}] {name}: {result}", index + 1, points.len());
+            self.cx.report().note(progress).await;
         }
         if self.report.reached == 0 {
-            let reason = self.report.gaps.first().map_or(
-                "the work sends none that its links and faults select",
-                String::as_str,
-            );
-            return Err(Problem::new(
-                ProblemKind::NotReached,
-                format!("the sweep has reached no message: {reason}"),
-            )
-            .into());
+            return Err(explain_miss(self.report).into());
         }
         // The timer that has repaired lost work can also repeat finished work.
-        if let Some(limit) = rules.once {
-            tokio::time::sleep(limit + slowest_repair).await;
-            self.client.settle(rules).await?;
+        if let Some(limit) = self.program.rules.once {
+            tokio::time::sleep(limit + self.slowest_repair).await;
+            self.client.settle(self.program.rules).await?;
         }
         Ok(())
     }
 
+    /// A cut is quick, so it is repeated for each replica that gets work. One of them may have other code or settings.
+    async fn try_point(&mut self, point: Point) -> Result<Strike, WorkError> {
+        let link = &self.recording.learnt.messages[point.message].sample.link;
+        let mut untried = self.network.list_suites(link);
+        let first = self.reach(point, &mut untried).await?;
+        let mut last = first;
+        while point.fault == MessageFault::Cut && last == Strike::Hit && !untried.is_empty() {
+            last = self.reach(point, &mut untried).await?;
+        }
+        Ok(first)
+    }
+
+    /// Sets the fault at a message of one of the `untried` suites, and applies the rules.
     async fn reach(
         &mut self,
         point: Point,
-        targets: &mut HashMap<String, Point>,
+        untried: &mut BTreeSet<String>,
     ) -> Result<Strike, WorkError> {
-        let client = self.client;
         let message = &self.recording.learnt.messages[point.message];
+        let began = Instant::now();
+        let mut strike = Strike::Missed;
         for attempt in 1..=ATTEMPTS {
-            let (piece, id) = client.new_piece();
-            self.network
-                .begin_asking(&id, &message.sample.link.server)
+            let (piece, id) = self.client.new_piece();
+            let mut striker = Striker {
+                cx: self.cx,
+                network: self.network,
+                idle: &self.recording.idle,
+                fault: point.fault,
+                hold: self.program.hold,
+                patience: 2 * self.recording.lag + attempt * PATIENCE,
+                struck: None,
+            };
+            let result = striker
+                .write_and_strike(self.client, piece, message, untried)
                 .await;
-            let written = CancellationToken::new();
-            let writing = async {
-                let _guard = written.drop_guard_ref();
-                client.write(piece).await
-            };
-            let patience = 2 * self.recording.lag + attempt * PATIENCE;
-            let giving_up = async {
-                written.cancelled().await;
-                tokio::time::sleep(patience).await;
-            };
-            let striking = async {
-                let strike = match self.await_message(&message.name, giving_up).await {
-                    Some(sighting) => self.strike(point, &sighting).await,
-                    None => Ok(Strike::Missed),
-                };
-                self.network.rest().await;
-                strike
-            };
-            let (write_result, strike) = tokio::join!(writing, striking);
-            let strike = strike?;
-            write_result?;
+            if let Some(Sighting {
+                client,
+                server,
+                link,
+                ..
+            }) = striker.struck
+            {
+                self.report.culprit = Some(point);
+                self.targets.insert(id, point);
+                untried.retain(|suite| *suite != client && *suite != server);
+                if client != link.client || server != link.server {
+                    self.client.book().entries[piece].circumstances =
+                        format!(" with the fault between {client} and {server}");
+                }
+            }
+            strike = result?;
             if strike != Strike::Missed {
-                targets.insert(id, point);
-                self.report.reached += 1;
-                self.report.outlasted += usize::from(strike == Strike::Outlasted);
-                return Ok(strike);
+                break;
             }
             // A restart policy may have moved a member.
             self.network.refresh_addresses().await;
         }
-        Ok(Strike::Missed)
-    }
-
-    /// The message still waits in its tap.
-    async fn await_message(
-        &mut self,
-        name: &Name,
-        giving_up: impl Future<Output = ()>,
-    ) -> Option<Sighting> {
-        let mut namer = Namer::new(&self.recording.idle);
-        let mut giving_up = std::pin::pin!(giving_up);
-        loop {
-            let sighting = tokio::select! {
-                () = &mut giving_up => return None,
-                sighting = self.network.next_message() => sighting,
-            };
-            if namer
-                .name(&sighting)
-                .is_some_and(|named| named.names.contains(name))
-            {
-                return Some(sighting);
-            }
-            self.decide(&sighting, Decision::Pass).await;
+        if self.client.settle(self.program.rules).await?.needed_repair {
+            self.slowest_repair = self.slowest_repair.max(began.elapsed());
         }
+        Ok(strike)
     }
+}
 
-    async fn decide(&mut self, sighting: &Sighting, decision: Decision) -> bool {
-        self.network
-            .taps
-            .decide(&sighting.server, &sighting.message, decision)
-            .await
-    }
-
-    async fn strike(&mut self, point: Point, sighting: &Sighting) -> Result<Strike, Failure> {
-        let decision = match point.fault {
-            MessageFault::Cut => Some(Decision::Cut),
-            MessageFault::Hold => Some(Decision::Hold(self.program.hold)),
-            MessageFault::KillServer => Some(Decision::Sever),
-            MessageFault::KillClient => None,
-        };
-        if let Some(decision) = decision
-            && !self.decide(sighting, decision).await
-        {
-            return Ok(Strike::Missed);
-        }
-        self.report.culprit = Some(point);
-        self.cx.scope.fault_is_set();
-        match point.fault {
-            MessageFault::Cut => Ok(Strike::Hit),
-            MessageFault::Hold => {
-                let limit = self.program.hold + RELEASE_LIMIT;
-                let released = timeout(limit, self.await_release(&sighting.server)).await;
-                Ok(released.unwrap_or(Strike::Outlasted))
-            }
-            MessageFault::KillClient => self.kill(&sighting.client, sighting).await,
-            MessageFault::KillServer => self.kill(&sighting.server, sighting).await,
-        }
-    }
-
-    async fn await_release(&mut self, server: &str) -> Strike {
-        let taps = &mut self.network.taps;
-        loop {
-            match taps.next_report().await {
-                (suite, Report::Message(message)) => {
-                    taps.decide(&suite, &message, Decision::Pass).await;
-                }
-                (suite, _) if suite != server => {}
-                (
-                    _,
-                    Report::Released {
-                        has_client_given_up: false,
-                    },
-                ) => return Strike::Outlasted,
-                _ => return Strike::Hit,
-            }
-        }
-    }
-
-    /// Returns when the member is ready again. The message stays lost, so the kill is exact however long it takes.
-    async fn kill(&mut self, suite: &str, sighting: &Sighting) -> Result<Strike, Failure> {
-        let text = format!("kill {suite}");
-        let groups = [self.network.member(suite).into_iter().collect()];
-        let fault = Kill::default();
-        let killing = self.cx.faults().set(&text, &fault, &groups, None);
-        self.network.taps.pass_during(Box::pin(killing)).await?;
-        self.network.taps.remove(suite);
-        self.decide(sighting, Decision::Cut).await;
-        self.network.rest().await;
-        Box::pin(self.cx.faults().undo(|entry| entry.step == text)).await?;
-        self.network.refresh_addresses().await;
-        Ok(Strike::Hit)
-    }
+fn explain_miss(report: &Sweep) -> Problem {
+    let links: BTreeSet<String> = report
+        .messages
+        .iter()
+        .map(|message| format!("{} > {}", message.client, message.server))
+        .collect();
+    let links: Vec<String> = links.into_iter().collect();
+    let reason = match report.gaps.first() {
+        Some(gap) => gap.clone(),
+        None if links.is_empty() => "the work sends none to a member".into(),
+        None => format!(
+            "none fits its `clients`, `servers` and `faults`. The work uses {}",
+            links.join(", ")
+        ),
+    };
+    Problem::new(
+        ProblemKind::NotReached,
+        format!("the sweep has reached no message: {reason}"),
+    )
 }
 
 fn fits(fault: MessageFault, message: &Named) -> bool {

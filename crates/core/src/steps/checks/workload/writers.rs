@@ -66,6 +66,17 @@ impl Writers {
         }))
     }
 
+    async fn time_one_piece(&self, client: &Client<'_>) -> Result<Duration, WorkError> {
+        let first = client.begin(self.rules).await?;
+        let time = first.write_time + first.lag;
+        if self.every.is_some() || time < SHORTEST_INTERVAL {
+            return Ok(time);
+        }
+        // The first one may have waited for a service that was still starting.
+        let second = client.settle(self.rules).await?;
+        Ok(time.min(second.write_time + second.lag))
+    }
+
     /// Gives the history to `reader`. The inner result is that of the rules.
     pub async fn run(
         &self,
@@ -74,8 +85,8 @@ impl Writers {
         grace: Duration,
     ) -> Result<Result<(), Failure>, Failure> {
         let client = Client::open(cx, &self.contract).await?;
-        let first = match client.begin(self.rules).await {
-            Ok(settled) => settled,
+        let usual_time = match self.time_one_piece(&client).await {
+            Ok(time) => time,
             Err(error) => return client.conclude(Err(error), None).map(Ok),
         };
         let (history, lines) = mpsc::channel(WAITING);
@@ -86,7 +97,7 @@ impl Writers {
             history,
             end_of_input: reader.recovery.end_of_input.clone(),
             grace,
-            usual_time: first.write_time + first.lag,
+            usual_time,
         };
         let (result, ()) = tokio::try_join!(writing.run().map(Ok), reader.read(lines, cx.scope))?;
         reader.finish().await?;
