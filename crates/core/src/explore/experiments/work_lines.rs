@@ -37,7 +37,7 @@ pub(super) fn add_writers(
             lines.extend(aftermath);
         }
         Writers::Throughout if experiment.has_requests => {
-            surround_with_writers(lines, Rate::Fitted, limits)
+            surround_with_writers(lines, Rate::Fitted, limits);
         }
         Writers::Throughout | Writers::Afterwards => {
             let work = Step::Work(Rate::Count(LATER_WRITES), limits);

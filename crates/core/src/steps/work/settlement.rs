@@ -188,7 +188,7 @@ mod tests {
             book.entries.push(Entry {
                 is_acknowledged,
                 ..Entry::default()
-            })
+            });
         };
         for is_acknowledged in acknowledged {
             write(&mut book, *is_acknowledged);

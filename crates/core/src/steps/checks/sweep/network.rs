@@ -150,7 +150,7 @@ impl<'a> Network<'a> {
                 Err(failure)
                     if self.selection.has_server(suite) || self.selection.has_client(suite) =>
                 {
-                    result = Err(failure.prefixed(format!("watch the messages of {suite}")))
+                    result = Err(failure.prefixed(format!("watch the messages of {suite}")));
                 }
                 _ => {}
             }

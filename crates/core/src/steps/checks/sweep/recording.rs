@@ -66,7 +66,7 @@ pub(super) async fn record<'a>(
             Some(run) => runs.push(run),
             None => {
                 recorder.lag =
-                    client.settle(rules).await?.lag.max(recorder.lag * 3 / 2) + QUIET_TIME
+                    client.settle(rules).await?.lag.max(recorder.lag * 3 / 2) + QUIET_TIME;
             }
         }
         if runs.len() == CLEAN_RUNS {

@@ -172,7 +172,7 @@ impl Execute for WorkloadStep {
         let mut own_result = None;
         match &self.added.writers {
             Some(writers) => {
-                own_result = Some(writers.run(cx, &mut reader, self.workload.grace).await?)
+                own_result = Some(writers.run(cx, &mut reader, self.workload.grace).await?);
             }
             None => was_terminated = self.record_history(cx, &mut reader).await?,
         }
