@@ -3,15 +3,15 @@
 
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, UdpSocket};
 
 use crate::system::{open_raw, set_option};
 
-pub const AF_INET: i32 = 2;
-pub const AF_INET6: i32 = 10;
+const AF_INET: i32 = 2;
+const AF_INET6: i32 = 10;
 const IPPROTO_IP: i32 = 0;
 const IPPROTO_IPV6: i32 = 41;
-pub const IPPROTO_RAW: i32 = 255;
+const IPPROTO_RAW: i32 = 255;
 const IP_MULTICAST_IF: i32 = 32;
 const IPV6_MULTICAST_IF: i32 = 17;
 
@@ -37,6 +37,15 @@ impl Injector {
             ipv4: open(AF_INET)?,
             ipv6: open(AF_INET6).ok(),
         })
+    }
+
+    /// Sends a whole IP packet, also to another host. The tap uses it for its resets.
+    pub fn send_to(&self, packet: &[u8], address: IpAddr) -> io::Result<()> {
+        let socket = match &self.ipv6 {
+            Some(socket) if address.is_ipv6() => socket,
+            _ => &self.ipv4,
+        };
+        socket.send_to(packet, (address, 0)).map(drop)
     }
 
     /// `interface` is the one on which the original arrived.

@@ -339,7 +339,6 @@ impl Connection {
         Some(Message {
             connection: self.number,
             client: ends.remote.ip(),
-            port: ends.local.port(),
             length: segment.payload_length,
             shape: Shape::of(payload),
             is_reply,

@@ -1,13 +1,9 @@
-//! The tap's rules, its raw sockets, and the member's listening ports.
+//! The tap's rules, and the member's listening ports.
 
-use std::net::UdpSocket;
 use std::os::unix::net::UnixDatagram;
 use std::{fs, io};
 
-use super::segment::Reset;
-use crate::holder::injector::{AF_INET, AF_INET6, IPPROTO_RAW};
 use crate::holder::netlink::{self, NETFILTER};
-use crate::system::open_raw;
 
 /// The state of a listening socket in `/proc/net/tcp`.
 const LISTEN: &str = "0A";
@@ -39,34 +35,6 @@ impl Drop for Rules {
     fn drop(&mut self) {
         // Rules that stay let all packets pass, because no process has their queue.
         let _ = self.socket.send(&self.removal);
-    }
-}
-
-pub struct ResetSender {
-    ipv4: UdpSocket,
-    /// A kernel may have no IPv6.
-    ipv6: Option<UdpSocket>,
-}
-
-impl ResetSender {
-    pub fn open() -> io::Result<Self> {
-        let open = |family| {
-            let socket: UdpSocket = open_raw(family, IPPROTO_RAW)?;
-            socket.set_nonblocking(true).map(|()| socket)
-        };
-        Ok(Self {
-            ipv4: open(AF_INET)?,
-            ipv6: open(AF_INET6).ok(),
-        })
-    }
-
-    /// If it gets lost, the next packet of that side causes another one.
-    pub fn send(&self, reset: &Reset) {
-        let socket = match &self.ipv6 {
-            Some(socket) if reset.to.is_ipv6() => socket,
-            _ => &self.ipv4,
-        };
-        let _ = socket.send_to(&reset.encode(), (reset.to.ip(), 0));
     }
 }
 

@@ -20,9 +20,10 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::holder::injector::Injector;
 use crate::holder::queue::{Packet, Queue, Verdict};
 use connections::{Connections, Effect};
-use kernel::{ResetSender, Rules, is_listening};
+use kernel::{Rules, is_listening};
 use protocol::{Command, Report, Setup};
 
 /// The number of packets that may be read and not yet handled.
@@ -57,7 +58,7 @@ fn run(
     let mut lines = BufReader::new(input).lines().map_while(Result::ok);
     let setup = lines.next().and_then(|line| Setup::parse(&line));
     let setup = setup.ok_or_else(|| io::Error::other("the first line is not a setup"))?;
-    let resets = ResetSender::open()?;
+    let injector = Injector::open()?;
     let queue = Arc::new(Queue::bind_one_lane(setup.queue, COPIED_BYTES)?);
     let _rules = Rules::install(&setup.transactions, setup.removal)?;
 
@@ -77,14 +78,14 @@ fn run(
     })?;
     thread::Builder::new().spawn(move || drop(sender.send(Event::Ended(wait_for_stop()))))?;
 
-    let result = handle_events(&events, &queue, &resets, output);
+    let result = handle_events(&events, &queue, &injector, output);
     result.and(queue.accept_remaining())
 }
 
 fn handle_events(
     events: &Receiver<Event>,
     queue: &Queue,
-    resets: &ResetSender,
+    injector: &Injector,
     output: &mut dyn Write,
 ) -> io::Result<()> {
     let mut connections = Connections::new(is_listening);
@@ -106,7 +107,8 @@ fn handle_events(
             match effect {
                 Effect::Accept(packet) => queue.decide(&packet, Verdict::Accept)?,
                 Effect::Drop(packet) => queue.decide(&packet, Verdict::Drop)?,
-                Effect::Reset(reset) => resets.send(&reset),
+                // If a reset gets lost, the next packet of that side causes another one.
+                Effect::Reset(reset) => drop(injector.send_to(&reset.encode(), reset.to.ip())),
                 Effect::Report(report) => report.send(output)?,
             }
         }

@@ -78,7 +78,6 @@ impl Command {
 pub struct Message {
     pub connection: u64,
     pub client: IpAddr,
-    pub port: u16,
     /// That of its first packet.
     pub length: usize,
     pub shape: Shape,
@@ -118,7 +117,6 @@ impl Message {
         let Self {
             connection,
             client,
-            port,
             length,
             shape: Shape { hash, verb },
             is_reply,
@@ -130,7 +128,7 @@ impl Message {
             .unwrap_or_default()
             .as_micros();
         format!(
-            "message {at} {connection} {client} {port} {length} {hash} {is_reply} {has_id} {is_continuation} {verb}\n"
+            "message {at} {connection} {client} {length} {hash} {is_reply} {has_id} {is_continuation} {verb}\n"
         )
     }
 }

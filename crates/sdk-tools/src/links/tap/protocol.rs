@@ -31,8 +31,6 @@ pub struct Message {
     /// Unique for its tap.
     pub connection: u64,
     pub client: IpAddr,
-    /// That of the server.
-    pub port: u16,
     /// That of its first packet.
     pub length: usize,
     /// A hash of its first words. They can be a password, so it must not be stored.
@@ -89,7 +87,6 @@ impl Report {
             at: words.next()?.parse().ok()?,
             connection: words.next()?.parse().ok()?,
             client: words.next()?.parse().ok()?,
-            port: words.next()?.parse().ok()?,
             length: words.next()?.parse().ok()?,
             shape: words.next()?.parse().ok()?,
             is_reply: words.next()?.parse().ok()?,

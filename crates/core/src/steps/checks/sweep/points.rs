@@ -135,7 +135,6 @@ mod tests {
                 at: 0,
                 connection: 1,
                 client: [10, 0, 0, 1].into(),
-                port: 1,
                 length: 10,
                 shape: word
                     .bytes()
