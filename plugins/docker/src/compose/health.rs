@@ -54,7 +54,7 @@ impl Subject {
             .and_then(|it| it.restart_policy.as_ref()?.name);
         let has_ended = container::has_ended(&found);
         // The engine calls a container unhealthy between two starts. Their number then decides.
-        let is_restarting = found.state.as_ref().and_then(|state| state.restarting) == Some(true);
+        let is_restarting = container::is_restarting(&found);
         let may_return = is_restarting && self.max_restarts.is_some();
         Ok(Finding {
             health: if let Some(how) = self.describe_crash_loop(&found) {

@@ -217,6 +217,11 @@ pub fn status(container: &ContainerInspectResponse) -> Status {
     }
 }
 
+/// Whether the container waits for its restart policy to start it again.
+pub fn is_restarting(container: &ContainerInspectResponse) -> bool {
+    container.state.as_ref().and_then(|state| state.restarting) == Some(true)
+}
+
 /// Whether the container ran and has ended, as against one that was never started.
 pub fn has_ended(container: &ContainerInspectResponse) -> bool {
     let status = container.state.as_ref().and_then(|state| state.status);

@@ -158,18 +158,13 @@ impl Destination<'_> {
     pub async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         match self.connect(port).await {
             // No helper can join a container that crashes in a loop. That is an outage of the member, and not of the helper.
-            Err(error) if error.lost && self.is_restarting() => Err(Error::machine(format!(
-                "connect to port {port} of the container: it is restarting"
-            ))),
+            Err(error) if error.lost && container::is_restarting(&self.container) => {
+                Err(Error::machine(format!(
+                    "connect to port {port} of the container: it is restarting"
+                )))
+            }
             result => result,
         }
-    }
-
-    fn is_restarting(&self) -> bool {
-        self.container
-            .state
-            .as_ref()
-            .is_some_and(|state| state.restarting == Some(true))
     }
 
     async fn connect(&self, port: u16) -> Result<Box<dyn PortStream>> {

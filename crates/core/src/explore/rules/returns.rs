@@ -37,9 +37,7 @@ fn add_steps(case: &Case<'_>, script: &mut Script) {
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
-    let event = trace
-        .describe_culprit()
-        .unwrap_or_else(|| case.experiment.describe());
+    let event = case.describe_event(trace);
     let Some(failure) = trace.failure() else {
         let lasted = trace.time_of(Phase::Return);
         let message = format!(

@@ -104,6 +104,13 @@ impl Case<'_> {
         self.purpose.window(self.limit, self.patience)
     }
 
+    /// Names the experiment, or the fault and the message at which its sweep has failed.
+    pub fn describe_event(&self, trace: &Trace) -> String {
+        trace
+            .describe_culprit()
+            .unwrap_or_else(|| self.experiment.describe())
+    }
+
     pub fn has_slow_check(&self) -> bool {
         self.usual_check > SLOW_CHECK
     }

@@ -44,8 +44,6 @@ pub(super) fn judge(case: &Case<'_>, trace: &Trace, kind: ProblemKind) -> Option
     let problem = trace
         .work_problem()
         .filter(|problem| problem.kind == kind)?;
-    let event = trace
-        .describe_culprit()
-        .unwrap_or_else(|| case.experiment.describe());
+    let event = case.describe_event(trace);
     Some(case.unfinished(format!("After {event}, {}.", problem.summary)))
 }
