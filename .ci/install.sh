@@ -105,7 +105,7 @@ install_semver_checks() {
 # Installs one of the `needs` of a suite, or adds its images to the array `images`.
 install_requirement() {
     case $1 in
-    curl | git | ip | nextest | nftables | openssl | pgrep | ps | python3 | ssh-keygen) ;; # see install_common
+    curl | git | ip | nextest | nftables | nsenter | openssl | pgrep | ps | python3 | ssh-keygen) ;; # see install_common
     kitchen | released-kitchen | route) ;;
     bats | chromium | csh | fish | jq | librarian-puppet | make | nginx | r10k | rake | ruby | sshpass | strace | tcsh | uidmap)
         install_debian_packages "$1"

@@ -295,9 +295,9 @@ mod slow {
     }
 
     #[test]
-    #[ignore = "slow, needs sandbox, root, nftables"]
+    #[ignore = "slow, needs sandbox, root, nftables, nsenter"]
     fn thirty_kills_of_the_kitchen_leave_no_rule_and_no_held_packet() {
-        for requirement in ["sandbox", "root", "nftables"] {
+        for requirement in ["sandbox", "root", "nftables", "nsenter"] {
             require(requirement);
         }
         let project = with_steps(&["sweep: {COMMANDS, faults: [hold, cut]}"]).env("FIXED", "1");

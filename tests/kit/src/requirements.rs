@@ -59,6 +59,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         }
         "iptables" => check_command("sh", &["-c", "iptables -V && ip6tables -V && ip -V"]),
         "netem" => check_command(&repository().join("tests/kit/has-netem").to_string_lossy(), &[]),
+        "nsenter" => check_command("nsenter", &["--version"]),
         "pgrep" => check_command("pgrep", &["--version"]),
         "ps" => check_command("ps", &["-o", "pid="]),
         "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
