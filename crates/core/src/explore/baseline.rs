@@ -124,7 +124,7 @@ async fn start_cluster(
     writer: &mut Writer<'_>,
 ) -> Result<Vec<Observation>, Failure> {
     let mut setup = writer.setup();
-    // As the check, the two commands would only fail until the end of `start_timeout`.
+    // If `write` and `read` are the check, test them first. A mistake would otherwise show only after `start_timeout`.
     let position = setup.len() - usize::from(writer.stack.is_checked_by_work());
     setup.insert(position, writer.work_control(1));
     let (wait, rest) = setup.split_at(usize::from(writer.wait_for_first_start().is_some()));

@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 
 use super::work::{Message, Point};
 
-/// As text, a longer request shows only the messages around the culprit.
+/// The text diagram of a longer request shows only this many messages around the culprit.
 const MAX_ROWS: usize = 30;
 const LEAST_COLUMN_WIDTH: usize = 8;
 

@@ -1,4 +1,4 @@
-//! What became of the work of a `write` command, and at which message a sweep has damaged it.
+//! The results of steps with a `write` command: the damaged work, and the messages of a sweep.
 
 use std::fmt;
 
@@ -68,7 +68,7 @@ pub struct Sweep {
     pub reached: usize,
     /// Those among them at which the client has waited for a held reply to the end.
     pub outlasted: usize,
-    /// What it has not covered.
+    /// The points and links that it has not covered, in words.
     pub gaps: Vec<String>,
     /// The point that has made it fail.
     pub culprit: Option<Point>,
@@ -146,7 +146,7 @@ impl Problem {
         }
     }
 
-    /// What the user can do if it is not a bug of the cluster.
+    /// A hint for the case that the commands or limits are wrong, and not the cluster.
     pub fn advice(&self) -> &'static str {
         match self.kind {
             ProblemKind::Lost => {

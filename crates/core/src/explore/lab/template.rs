@@ -11,8 +11,7 @@ use super::secrets::{find_secrets, hide_secrets};
 use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
 use crate::config::{self, Problem};
 use crate::explore::experiments::script::Line;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::step::write_one_or_list;
+use crate::explore::experiments::step::{Step, write_one_or_list};
 use crate::matrix::{Cluster, list_setup};
 use crate::{Session, SessionOptions};
 

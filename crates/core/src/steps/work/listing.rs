@@ -92,7 +92,7 @@ impl Collector {
     }
 }
 
-/// What `jq`, the table of a database or a byte order mark puts around a value.
+/// Whether `letter` may surround an id: a quote or comma of JSON, the border of a table, or a byte order mark.
 fn is_frame(letter: char) -> bool {
     " \"',|\u{feff}".contains(letter)
 }

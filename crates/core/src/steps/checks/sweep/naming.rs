@@ -40,7 +40,7 @@ struct MessageKind {
 }
 
 impl MessageKind {
-    fn of(Sighting { link, message, .. }: &Sighting) -> Self {
+    fn from_sighting(Sighting { link, message, .. }: &Sighting) -> Self {
         Self {
             link: link.clone(),
             is_reply: message.is_reply,
@@ -78,7 +78,10 @@ pub(super) struct Idle(HashMap<MessageKind, usize>);
 
 impl Idle {
     pub fn add(&mut self, sighting: &Sighting) {
-        let longest = self.0.entry(MessageKind::of(sighting)).or_default();
+        let longest = self
+            .0
+            .entry(MessageKind::from_sighting(sighting))
+            .or_default();
         *longest = sighting.message.length.max(*longest);
     }
 
@@ -86,7 +89,7 @@ impl Idle {
         let Message {
             is_reply, length, ..
         } = sighting.message;
-        let longest = self.0.get(&MessageKind::of(sighting));
+        let longest = self.0.get(&MessageKind::from_sighting(sighting));
         longest.is_some_and(|longest| !is_reply || length < longest + GROWTH)
     }
 }
@@ -148,7 +151,7 @@ impl<'a> Namer<'a> {
         let is_anchor = !is_expected && !self.idle.has(sighting);
         connection.advance(message, is_anchor);
         if is_anchor {
-            let kind = MessageKind::of(sighting);
+            let kind = MessageKind::from_sighting(sighting);
             let any = MessageKind {
                 shape: None,
                 ..kind.clone()
