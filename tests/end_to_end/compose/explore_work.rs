@@ -1,7 +1,8 @@
 //! Faults at single messages, and full volumes, with the real engine.
 
 use super::{assert_nothing_is_left, with_keys};
-use crate::support::{Project, require, without_route};
+use crate::support::taps::kill_thirty_sweeps;
+use crate::support::{Project, ask_docker, project_id, require, without_route};
 
 const SERVICES: &str = "
 x-server: &server {<<: *base, init: true, command: httpd -f -h /www, volumes: ['./www:/www:ro']}
@@ -16,7 +17,7 @@ const APPEND: &str = "echo $QUERY_STRING >>/data/ids";
 const APPEND_ONCE: &str = "grep -qsx $QUERY_STRING /data/ids || echo $QUERY_STRING >>/data/ids";
 
 /// A CGI script that answers with an error if `command` fails.
-fn script(command: &str) -> String {
+pub(super) fn script(command: &str) -> String {
     format!(
         "#!/bin/sh\nbody=$({command}) && status=200 || status=500\nprintf 'HTTP/1.0 %s -\\r\\n\\r\\n%s\\n' $status \"$body\"\n"
     )
@@ -47,6 +48,55 @@ fn sweep_works_without_root_and_without_a_route() {
     let ran = project.start("test --gate").wait_while_it_prints();
     ran.succeeds().prints("[7/7] a kill of bank");
     assert_nothing_is_left(&project);
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn sweep_cuts_connections_of_ipv6() {
+    let network =
+        "networks: {default: {enable_ipv6: true, ipam: {config: [{subnet: 'fd00:93::/64'}]}}}
+services: {bank: {networks: {default: {ipv6_address: 'fd00:93::b'}}}}";
+    let project = project("", APPEND, "sweep: {COMMANDS, clients: shop, faults: cut}")
+        .file("compose.override.yaml", network);
+    let order = project.read("www/cgi-bin/order");
+    project.write(
+        "www/cgi-bin/order",
+        &order.replace("bank/", "http://[fd00:93::b]/"),
+    );
+    project
+        .kitchen("test")
+        .exits(10)
+        .prints("(bank to shop: reply to GET), 1 write is done more than once");
+}
+
+#[test]
+#[ignore = "needs compose, curl, root, nftables, nsenter"]
+fn thirty_kills_of_the_kitchen_leave_no_rule_and_no_held_packet() {
+    let steps = "wait all
+                 sweep: {COMMANDS, faults: [hold, cut], hold: 3s}";
+    let project = project("", APPEND_ONCE, steps);
+    project.kitchen("create").succeeds();
+    let label = format!("label=org.banquet.project={}", project_id(project.path()));
+    let containers = ask_docker(&["ps", "-q", "-f", &label, "-f", "ancestor=banquet/busybox:1"]);
+    let find_process = |id| ask_docker(&["inspect", "--format", "{{.State.Pid}}", id]);
+    let members: Vec<u32> = containers
+        .lines()
+        .map(|id| find_process(id).trim().parse().unwrap())
+        .collect();
+    assert_eq!(members.len(), 2);
+    kill_thirty_sweeps(&project, "test --from 2 --destroy=never", &members);
+    project.kitchen("destroy").succeeds();
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+#[ignore = "needs compose, curl"]
+fn full_volume_that_few_writes_meet_is_a_weak_pass() {
+    let steps = "{during: {workload: {COMMANDS}}, steps: [{step: fill-volumes bank, for: 1s}]}";
+    project("volumes: memory", APPEND, steps)
+        .kitchen("test")
+        .succeeds()
+        .prints("and none has failed. A file can still grow");
 }
 
 #[test]

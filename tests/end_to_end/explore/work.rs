@@ -1,7 +1,5 @@
 //! The commands `write` and `read` on sandboxes: in `explore`, in a workload and in a sweep.
 
-use std::time::{Duration, Instant};
-
 use banquet_test_kit::find_processes;
 use serde_json::{Value, json};
 
@@ -119,14 +117,14 @@ fn commands_that_break_their_contract_are_not_taken_for_lost_work() {
         ("write: ./add, read: tail -n 5 ids", "returns only a page"),
         (
             "write: ./add, read: head -n 5 ids",
-            "not only the first page",
+            "undecided: `read` stays at 5 lines",
         ),
     ] {
         with_workload(keys)
             .kitchen("test")
             .exits(10)
             .complains(message)
-            .prints_no("rule `keeps`");
+            .prints_no("(rule `");
     }
 }
 
@@ -141,32 +139,7 @@ fn explore_needs_both_commands() {
 
 mod slow {
     use super::*;
-
-    /// The tables of taps and all packet queues in the network of `process`.
-    fn describe_taps(process: u32) -> String {
-        let script = "nft list tables | grep banquet_tap; cat /proc/net/netfilter/nfnetlink_queue";
-        let mut command = std::process::Command::new("nsenter");
-        command.args([
-            "--net",
-            "--target",
-            &process.to_string(),
-            "sh",
-            "-c",
-            script,
-        ]);
-        String::from_utf8(command.output().unwrap().stdout).unwrap()
-    }
-
-    fn wait_until(event: &str, has_happened: impl Fn() -> bool) {
-        let began = Instant::now();
-        while !has_happened() {
-            assert!(
-                began.elapsed() < Duration::from_secs(60),
-                "{event} did not come"
-            );
-            std::thread::sleep(Duration::from_millis(20));
-        }
-    }
+    use crate::support::taps::kill_thirty_sweeps;
 
     #[test]
     #[ignore = "slow"]
@@ -297,25 +270,11 @@ mod slow {
     #[test]
     #[ignore = "slow, needs sandbox, root, nftables, nsenter"]
     fn thirty_kills_of_the_kitchen_leave_no_rule_and_no_held_packet() {
-        for requirement in ["sandbox", "root", "nftables", "nsenter"] {
-            require(requirement);
-        }
+        require("sandbox");
         let project = with_steps(&["sweep: {COMMANDS, faults: [hold, cut]}"]).env("FIXED", "1");
         project.kitchen("converge").succeeds();
         let members = find_processes(&format!("--project={}", project_id(project.path())));
-        let list_taps = || {
-            members
-                .iter()
-                .map(|(process, _)| describe_taps(*process))
-                .collect::<String>()
-        };
-        for round in 0..30 {
-            let running = project.start("test --from 3 --destroy=never");
-            wait_until("the first rule", || list_taps().contains("banquet_tap"));
-            std::thread::sleep(Duration::from_millis(200) * round);
-            running.signal("KILL").wait();
-            wait_until("the end of all taps", || list_taps().is_empty());
-        }
-        project.kitchen("test --from 3 --destroy=never").succeeds();
+        let members: Vec<u32> = members.iter().map(|(process, _)| *process).collect();
+        kill_thirty_sweeps(&project, "test --from 3 --destroy=never", &members);
     }
 }

@@ -4,6 +4,7 @@ mod podman;
 #[cfg(target_os = "linux")]
 pub mod registry;
 mod remains;
+pub mod taps;
 
 use std::io::Write;
 use std::process::{Command, Stdio};

@@ -6,6 +6,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::Output;
 use banquet_sdk::names::RunId;
 
+use super::memory::Memory;
 use super::mutation::MutatedRun;
 use crate::event::{Decision, Shard};
 
@@ -30,6 +31,8 @@ pub struct Control {
     pub mutated_run: Option<MutatedRun>,
     /// Whether the host ports of services lead to the cluster only for the commands of this run.
     pub(crate) has_private_ports: bool,
+    /// Set for an experiment of a search. All other runs, reproducers too, learn for themselves.
+    pub(crate) memory: Option<Memory>,
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 

@@ -11,6 +11,7 @@ mod events;
 mod fault;
 mod kitchen;
 mod members;
+pub(crate) mod memory;
 mod monitor;
 mod mutation;
 mod mutex;

@@ -7,6 +7,7 @@ use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::stalled::find_expired_limit;
+use crate::run::memory::Memory;
 use crate::run::observers::clock::{Clock, micros};
 use crate::run::observers::observe::observe;
 use crate::run::observers::stalls::Stalls;
@@ -55,6 +56,11 @@ impl<'a> EvidenceService<'a> {
         self.clock()
             .now()
             .saturating_sub(micros(self.job.run.started.elapsed()))
+    }
+
+    /// What earlier runs on this cluster have learnt, if they share it.
+    pub fn memory(self) -> Option<&'a Memory> {
+        self.job.run.control.memory.as_ref()
     }
 
     pub fn stalls(self) -> &'a Stalls {

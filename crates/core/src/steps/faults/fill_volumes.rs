@@ -3,6 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use crate::step::*;
+use crate::steps::work::book::Entry;
+use crate::timeline::Observed;
+use crate::verdict::text::count_of;
+
+/// So many ids fill a block of 4 KiB.
+const WRITES_OF_BLOCK: usize = 256;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct FillVolumes {}
@@ -56,4 +62,25 @@ async fn set_full(target: &FaultTarget<'_>, is_full: bool) -> Result<(), Failure
             .await?;
     }
     Ok(())
+}
+
+/// Warns if the files may have had room for all `pieces` of work that have met this fault.
+pub(crate) fn warn_of_few_writes(cx: StepContext<'_>, pieces: &[Entry]) {
+    let word = FillVolumes::FORM.word;
+    let is_own = |fault: &String| fault.trim_start_matches('`').starts_with(word);
+    let met: Vec<&Entry> = pieces
+        .iter()
+        .filter(|piece| piece.faults.iter().any(is_own))
+        .collect();
+    let has_failed = met.iter().any(|piece| !piece.is_acknowledged);
+    if met.is_empty() || has_failed || met.len() >= WRITES_OF_BLOCK {
+        return;
+    }
+    cx.evidence().record(Observed::FaultIneffective {
+        message: format!(
+            "`{word}` has met only {}, and none has failed. A file can still grow to the end of its last block",
+            count_of(met.len(), "write")
+        ),
+        help: format!("Let it meet at least {WRITES_OF_BLOCK} writes, as with `every: 30ms` and `for: 10s`."),
+    });
 }

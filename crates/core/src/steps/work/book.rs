@@ -12,8 +12,10 @@ pub(crate) struct Entry {
     pub is_acknowledged: bool,
     /// Why `write` has failed, if it has ended.
     pub error: Option<String>,
-    /// The faults around its write, such as " under `kill db`".
-    pub circumstances: String,
+    /// The faults that were in force at the end of its write.
+    pub faults: Vec<String>,
+    /// The client and the server, if a sweep has struck its message at a certain replica.
+    pub struck_between: Option<(String, String)>,
     /// How often each read shows it. Empty before the first read.
     pub counts: Vec<u32>,
     pub was_complete: bool,
@@ -30,6 +32,15 @@ impl Entry {
 
     pub fn is_doubled(&self) -> bool {
         self.counts.iter().any(|count| *count > 1)
+    }
+
+    /// Follows "acknowledged" or "failed" in a sentence.
+    fn describe_faults(&self) -> String {
+        match &self.struck_between {
+            Some((client, server)) => format!(" with the fault between {client} and {server}"),
+            None if self.faults.is_empty() => String::new(),
+            None => format!(" under {}", self.faults.join(" and ")),
+        }
     }
 
     fn find_damage(&self, rules: &Rules) -> Option<ProblemKind> {
@@ -134,7 +145,7 @@ impl Book {
 
     fn describe_piece(&self, piece: usize) -> Piece {
         let entry = &self.entries[piece];
-        let circumstances = &entry.circumstances;
+        let circumstances = entry.describe_faults();
         let mut parts = vec![match &entry.error {
             _ if entry.is_acknowledged => format!("acknowledged{circumstances}"),
             Some(error) => format!("failed{circumstances} ({error})"),

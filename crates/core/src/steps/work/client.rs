@@ -88,23 +88,15 @@ impl<'a> Client<'a> {
         let end = self
             .run(self.prepare(&line)?.var(ID_VARIABLE, id), "`write`")
             .await?;
-        let circumstances = self.describe_faults();
+        let evidence = self.cx.evidence();
+        let faults = evidence.faults_at(evidence.clock().now());
         let entry = &mut self.book().entries[piece];
-        entry.circumstances = circumstances;
+        entry.faults = faults;
         match end {
             RunEnd::Succeeded(_) => entry.is_acknowledged = true,
             RunEnd::Failed(error) => entry.error = Some(error),
         }
         Ok(entry.is_acknowledged)
-    }
-
-    fn describe_faults(&self) -> String {
-        let evidence = self.cx.evidence();
-        let faults = evidence.faults_at(evidence.clock().now());
-        if faults.is_empty() {
-            return String::new();
-        }
-        format!(" under {}", faults.join(" and "))
     }
 
     /// Brings the book up to date.
@@ -300,6 +292,25 @@ impl<'a> Client<'a> {
             }
         }
         Ok(())
+    }
+
+    /// A full first page looks like a worker that has stopped. If no step has disturbed the cluster, it is more likely.
+    pub fn suspect_page(&self, error: WorkError) -> WorkError {
+        let book = self.book();
+        let stalled = book.summarize().stalled_read;
+        match (error, stalled.map(|index| &book.sources[index])) {
+            (WorkError::Problem(problem), Some(source))
+                if problem.kind == ProblemKind::Unavailable && self.is_undisturbed() =>
+            {
+                let summary = format!(
+                    "{} stays at {} and lacks new ids, even without a fault, so it probably returns only a page",
+                    source.name,
+                    count_of(source.lines, "line")
+                );
+                Problem::new(ProblemKind::Paged, summary).into()
+            }
+            (error, _) => error,
+        }
     }
 
     /// Writes `result` to the timeline, and makes it that of the step.

@@ -26,6 +26,7 @@ use crate::steps::work::error::WorkError;
 use crate::timeline::Observed;
 use crate::timeline::work::{MessageFault, Sweep};
 use network::{Network, Selection, find_suites};
+use recording::recall_or_record;
 use trials::{Program, Trials};
 
 #[derive(Serialize, Deserialize)]
@@ -223,8 +224,9 @@ impl SweepStep {
         network: &mut Network<'a>,
         report: &mut Sweep,
     ) -> Result<(), WorkError> {
-        let recording = recording::record(client, network, self.program.rules).await?;
-        Trials {
+        let memory = cx.evidence().memory();
+        let recording = recall_or_record(memory, client, network, self.program.rules).await?;
+        let trials = Trials {
             cx,
             client,
             network,
@@ -233,9 +235,13 @@ impl SweepStep {
             program: &self.program,
             targets: HashMap::new(),
             slowest_repair: Duration::ZERO,
+        };
+        let result = trials.run().await;
+        // The messages may have changed since the recording.
+        if let Some(memory) = memory.filter(|_| !report.gaps.is_empty()) {
+            memory.forget();
         }
-        .run()
-        .await
+        result
     }
 }
 

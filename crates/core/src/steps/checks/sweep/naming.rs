@@ -17,9 +17,6 @@ const GROWTH: usize = 8;
 pub(super) struct Link {
     pub client: String,
     pub server: String,
-    pub is_selected: bool,
-    pub may_kill_client: bool,
-    pub may_kill_server: bool,
 }
 
 /// A message with the suites of its sides.

@@ -9,7 +9,7 @@ use banquet_sdk_tools::tasks::join_all;
 use super::naming::{Link, Sighting};
 use crate::matrix::steps::names::{meant, stem};
 use crate::step::*;
-use crate::timeline::work::WRITER;
+use crate::timeline::work::{MessageFault, WRITER};
 
 /// Besides suites, patterns and roles, it takes the name that a diagram gives to replicas.
 pub(super) fn find_suites<'m>(name: &str, members: &[&'m Instance]) -> Vec<&'m str> {
@@ -26,6 +26,7 @@ pub(super) fn find_suites<'m>(name: &str, members: &[&'m Instance]) -> Vec<&'m s
 }
 
 /// The suites whose connections get faults. `None` stands for all.
+#[derive(Default)]
 pub(super) struct Selection {
     clients: Option<BTreeSet<String>>,
     servers: Option<BTreeSet<String>>,
@@ -96,25 +97,60 @@ impl<'a> Network<'a> {
         members.find(|member| member.instance.suite == suite)
     }
 
-    /// The members that can be a side of `link`.
-    pub fn list_suites(&self, link: &Link) -> BTreeSet<String> {
-        let is_side = |suite: &&String| {
-            let service = self.name_service(suite);
-            let is_client =
-                service == link.client && (!link.is_selected || self.selection.has_client(suite));
-            is_client
-                || (service == link.server
-                    && (!link.is_selected || self.selection.has_server(suite)))
-        };
-        self.machines
-            .iter()
-            .map(|machine| &machine.instance().suite)
-            .filter(is_side)
-            .cloned()
-            .collect()
+    /// From now on, all connections get faults.
+    pub fn select_all(&mut self) {
+        self.selection = Selection::default();
     }
 
-    /// Taps all members, so that the diagram shows the whole request.
+    /// The chosen suites that can be the client of `link`.
+    fn list_clients<'s>(&'s self, link: &'s Link) -> impl Iterator<Item = &'s str> {
+        let suites = self.list_replicas(&link.client);
+        suites.filter(|suite| self.selection.has_client(suite))
+    }
+
+    fn list_servers<'s>(&'s self, link: &'s Link) -> impl Iterator<Item = &'s str> {
+        let suites = self.list_replicas(&link.server);
+        suites.filter(|suite| self.selection.has_server(suite))
+    }
+
+    fn list_replicas<'s>(&'s self, service: &'s str) -> impl Iterator<Item = &'s str> {
+        let members = self.machines.iter().map(Machine::instance);
+        let suites = members.map(|member| member.suite.as_str());
+        suites
+            .chain([WRITER])
+            .filter(move |suite| self.name_service(suite) == service)
+    }
+
+    pub fn is_selected(&self, link: &Link) -> bool {
+        self.list_clients(link).next().is_some() && self.list_servers(link).next().is_some()
+    }
+
+    /// The chosen members that can be a side of `link`.
+    pub fn list_suites(&self, link: &Link) -> BTreeSet<String> {
+        let suites = self.list_clients(link).chain(self.list_servers(link));
+        let members = suites.filter(|suite| *suite != WRITER);
+        members.map(String::from).collect()
+    }
+
+    /// Whether `fault` may hit some connection of `link`.
+    pub fn allows_link(&self, fault: MessageFault, link: &Link) -> bool {
+        self.list_clients(link).any(|client| {
+            let mut servers = self.list_servers(link);
+            servers.any(|server| self.allows(fault, client, server))
+        })
+    }
+
+    /// Whether `fault` may hit a connection between these suites.
+    pub fn allows(&self, fault: MessageFault, client: &str, server: &str) -> bool {
+        let is_possible = match fault {
+            MessageFault::Cut | MessageFault::Hold => true,
+            MessageFault::KillClient => self.killable.contains(client),
+            MessageFault::KillServer => self.killable.contains(server),
+        };
+        is_possible && self.selection.has_client(client) && self.selection.has_server(server)
+    }
+
+    /// Taps all members that [`Self::keep_taps_of`] has not left out. The diagram needs them all.
     pub async fn open(&mut self) -> Result<(), Failure> {
         self.start_missing_taps().await?;
         self.tapped.retain(|suite| self.taps.contains(suite));
@@ -206,9 +242,6 @@ impl<'a> Network<'a> {
         let link = Link {
             client: self.name_service(client).into(),
             server: self.name_service(&server).into(),
-            is_selected: self.selection.has_client(client) && self.selection.has_server(&server),
-            may_kill_client: self.killable.contains(client),
-            may_kill_server: self.killable.contains(&server),
         };
         Sighting {
             link,

@@ -24,9 +24,9 @@ pub(super) struct Learnt {
 }
 
 impl Learnt {
-    pub fn has_selected_link(&self) -> bool {
-        let stable = self.messages.iter().map(|message| &message.sample.link);
-        stable.chain(&self.unstable).any(|link| link.is_selected)
+    /// A link occurs once for each of its messages.
+    pub fn stable_links(&self) -> impl Iterator<Item = &Link> {
+        self.messages.iter().map(|message| &message.sample.link)
     }
 }
 

@@ -1,13 +1,16 @@
 //! Records the messages of the idle cluster, and those of some pieces of work without a fault.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk_tools::links::tap::Mode;
 use tokio::time::{Instant, timeout_at};
 
-use super::naming::{Idle, Named, Namer, Sighting};
+use super::naming::{Idle, Link, Named, Namer, Sighting};
 use super::network::Network;
 use super::points::{CLEAN_RUNS, Learnt, learn};
+use crate::step::Memory;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
 use crate::steps::work::error::WorkError;
@@ -31,20 +34,55 @@ pub(super) struct Recording {
     pub lag: Duration,
 }
 
+impl Recording {
+    /// The services at the ends of the chosen links. `None` unless these have messages, and all are stable.
+    fn list_sides(&self, network: &Network<'_>) -> Option<BTreeSet<&str>> {
+        let is_selected = |link: &&Link| network.is_selected(link);
+        let links = self.learnt.stable_links().filter(is_selected);
+        let sides: BTreeSet<&str> = links
+            .flat_map(|link| [link.client.as_str(), link.server.as_str()])
+            .collect();
+        let has_unstable = self.learnt.unstable.iter().any(|link| is_selected(&link));
+        (!sides.is_empty() && !has_unstable).then_some(sides)
+    }
+}
+
 struct Recorder<'r, 'a> {
     client: &'r Client<'a>,
     network: &'r mut Network<'a>,
     lag: Duration,
 }
 
-/// No `read` runs meanwhile, because its messages would look like a part of the work.
-pub(super) async fn record<'a>(
+/// Opens the taps. Takes the recording from `memory` if that has stable messages on the chosen links.
+pub(super) async fn recall_or_record<'a>(
+    memory: Option<&Memory>,
     client: &Client<'a>,
     network: &mut Network<'a>,
     rules: Rules,
-) -> Result<Recording, WorkError> {
+) -> Result<Arc<Recording>, WorkError> {
     let lag = client.begin(rules).await?.lag.min(LONGEST_FIRST_LAG);
+    if let Some(known) = memory.and_then(Memory::recall::<Recording>)
+        && let Some(services) = known.list_sides(network)
+    {
+        network.keep_taps_of(&services);
+        network.open().await?;
+        return Ok(known);
+    }
     network.open().await?;
+    let recording = Arc::new(record(client, network, rules, lag).await?);
+    if let Some(memory) = memory {
+        memory.store(recording.clone());
+    }
+    Ok(recording)
+}
+
+/// No `read` runs meanwhile, because its messages would look like a part of the work.
+async fn record<'a>(
+    client: &Client<'a>,
+    network: &mut Network<'a>,
+    rules: Rules,
+    lag: Duration,
+) -> Result<Recording, WorkError> {
     let mut recorder = Recorder {
         client,
         network,

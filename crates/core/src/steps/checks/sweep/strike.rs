@@ -67,6 +67,9 @@ impl Striker<'_, '_> {
             let mut strike = Ok(Strike::Missed);
             if let Some(sighting) = self.await_message(&message.name, giving_up).await
                 && (suites.contains(&sighting.client) || suites.contains(&sighting.server))
+                && self
+                    .network
+                    .allows(self.fault, &sighting.client, &sighting.server)
             {
                 strike = self.strike(&sighting).await;
                 self.struck = (!matches!(strike, Ok(Strike::Missed))).then_some(sighting);

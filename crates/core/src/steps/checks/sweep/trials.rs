@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use super::naming::{Link, Named, Sighting};
+use super::naming::{Named, Sighting};
 use super::network::Network;
 use super::recording::Recording;
 use super::strike::{Strike, Striker};
@@ -45,12 +45,14 @@ pub(super) struct Trials<'t, 'a> {
 
 impl Trials<'_, '_> {
     pub async fn run(mut self) -> Result<(), WorkError> {
-        let is_widened = self.program.may_widen && !self.recording.learnt.has_selected_link();
-        if is_widened {
+        let learnt = &self.recording.learnt;
+        let mut used = learnt.stable_links().chain(&learnt.unstable);
+        if self.program.may_widen && !used.any(|link| self.network.is_selected(link)) {
             let text = "the work does not use the chosen links, so all others are swept";
             self.cx.report().note(text.into()).await;
+            self.network.select_all();
         }
-        let points = self.plan(|link| link.is_selected || is_widened);
+        let points = self.plan();
         let plan = format!(
             "one piece of work has {}; trying {}",
             count_of(self.report.messages.len(), "message"),
@@ -75,7 +77,7 @@ impl Trials<'_, '_> {
     }
 
     /// Describes the messages in the report, and returns the points in the order of the faults.
-    fn plan(&mut self, is_swept: impl Fn(&Link) -> bool) -> Vec<Point> {
+    fn plan(&mut self) -> Vec<Point> {
         let learnt = &self.recording.learnt;
         let samples: Vec<&Named> = learnt
             .messages
@@ -86,7 +88,8 @@ impl Trials<'_, '_> {
             .iter()
             .map(|sample| describe_message(sample))
             .collect();
-        for link in learnt.unstable.iter().filter(|link| is_swept(link)) {
+        let unstable = learnt.unstable.iter();
+        for link in unstable.filter(|link| self.network.is_selected(link)) {
             self.report.gaps.push(format!(
                 "messages of {} > {} differ from run to run",
                 link.client, link.server
@@ -94,8 +97,10 @@ impl Trials<'_, '_> {
         }
         let mut points = Vec::new();
         for &fault in &self.program.faults {
-            let fitting = (0..samples.len())
-                .filter(|index| is_swept(&samples[*index].link) && fits(fault, samples[*index]));
+            let fitting = (0..samples.len()).filter(|index| {
+                let Named { link, is_reply, .. } = samples[*index];
+                self.network.allows_link(fault, link) && (*is_reply || fault != MessageFault::Hold)
+            });
             points.extend(fitting.map(|message| Point { message, fault }));
         }
         let servers = points
@@ -193,8 +198,7 @@ impl Trials<'_, '_> {
                 self.targets.insert(id, point);
                 untried.retain(|suite| *suite != client && *suite != server);
                 if client != link.client || server != link.server {
-                    self.client.book().entries[piece].circumstances =
-                        format!(" with the fault between {client} and {server}");
+                    self.client.book().entries[piece].struck_between = Some((client, server));
                 }
             }
             strike = result?;
@@ -230,15 +234,6 @@ fn explain_miss(report: &Sweep) -> Problem {
         ProblemKind::NotReached,
         format!("the sweep has reached no message: {reason}"),
     )
-}
-
-fn fits(fault: MessageFault, message: &Named) -> bool {
-    match fault {
-        MessageFault::Cut => true,
-        MessageFault::Hold => message.is_reply,
-        MessageFault::KillClient => message.link.may_kill_client,
-        MessageFault::KillServer => message.link.may_kill_server,
-    }
 }
 
 fn describe_message(sample: &Named) -> Message {

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::pace::Pace;
 use super::reader::{Reader, WAITING};
 use crate::step::*;
+use crate::steps::faults::fill_volumes::warn_of_few_writes;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::{Contract, Rules};
 use crate::steps::work::error::WorkError;
@@ -137,10 +138,13 @@ impl Writing<'_> {
         }
         self.await_late_effects().await;
         let result = self.client.settle(self.writers.rules).await;
+        let result = result.map_err(|error| self.client.suspect_page(error));
         let line = self.describe_read(first..last);
         self.print("invoke reader read work".into()).await;
         self.print(line).await;
-        result.map(drop)
+        result?;
+        warn_of_few_writes(self.cx, &self.client.book().entries);
+        Ok(())
     }
 
     async fn write_until_end(&self) -> Result<(), WorkError> {

@@ -1,0 +1,44 @@
+//! Shows that a killed sweep leaves nothing in the network stacks of its members.
+
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use super::{Project, require};
+
+/// Kills `command` at thirty moments of its sweep, and then lets it pass. `members` has a process of each member.
+pub fn kill_thirty_sweeps(project: &Project, command: &str, members: &[u32]) {
+    for requirement in ["root", "nftables", "nsenter"] {
+        require(requirement);
+    }
+    let list_taps = || members.iter().map(describe_taps).collect::<String>();
+    for round in 0..30 {
+        let running = project.start(command);
+        wait_until("the first rule", || list_taps().contains("banquet_tap"));
+        std::thread::sleep(Duration::from_millis(200) * round);
+        running.signal("KILL").wait();
+        wait_until("the end of all taps", || list_taps().is_empty());
+    }
+    project.kitchen(command).succeeds();
+}
+
+/// The tables of taps and all packet queues in the network of `process`.
+fn describe_taps(process: &u32) -> String {
+    let script = "nft list tables | grep banquet_tap; cat /proc/net/netfilter/nfnetlink_queue";
+    let output = Command::new("nsenter")
+        .args(["--net", "--target", &process.to_string()])
+        .args(["sh", "-c", script])
+        .output()
+        .unwrap();
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn wait_until(event: &str, has_happened: impl Fn() -> bool) {
+    let began = Instant::now();
+    while !has_happened() {
+        assert!(
+            began.elapsed() < Duration::from_secs(60),
+            "{event} did not come"
+        );
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
