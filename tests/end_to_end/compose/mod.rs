@@ -8,6 +8,7 @@ mod configuration;
 mod corpus;
 mod crashes;
 mod explore;
+mod explore_triggers;
 mod explore_upgrade;
 mod explore_work;
 mod first_process;

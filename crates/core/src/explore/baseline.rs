@@ -26,8 +26,10 @@ const SLOW_CHECK: Duration = Duration::from_secs(3);
 /// The time for which the check must pass on new machines, if it has passed too early once.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
 
-/// Enough to tell a slow worker from a quick one that seldom looks for jobs.
+/// With so few writes, a quick worker that seldom looks for jobs seems slow. So more follow if the budget allows it.
 const TIMED_WRITES: u32 = 12;
+const MAX_TIMED_WRITES: u32 = 80;
+const TIMING_BUDGET: Duration = Duration::from_secs(12);
 
 pub(super) struct Baseline<'a> {
     pub writer: Writer<'a>,
@@ -61,15 +63,13 @@ pub(super) async fn measure<'a>(
     }
     runs.push(seen);
     if stack.work.is_some() {
-        let lines = [writer.work_control(TIMED_WRITES as usize)];
-        let seen = require_pass(
-            lab.run_lines(&writer, "writes", &lines).await?,
-            &writer,
-            &[],
-        )?;
-        writer.piece_time = seen.trace.time_of(Phase::Control) / TIMED_WRITES;
+        let seen = time_writes(lab, &mut writer, TIMED_WRITES).await?;
         topology.learn(&seen.trace);
         runs.push(seen);
+        let count = TIMING_BUDGET.div_duration_f64(writer.piece_time) as u32;
+        if count >= 2 * TIMED_WRITES && !stack.is_upgrade() {
+            runs.push(time_writes(lab, &mut writer, count.min(MAX_TIMED_WRITES)).await?);
+        }
     }
     let usual_lines = runs.iter().flat_map(|run| run.output.before_fault.shapes());
     Ok(Baseline {
@@ -77,6 +77,18 @@ pub(super) async fn measure<'a>(
         writer,
         topology,
     })
+}
+
+/// Measures the `piece_time` of `writer`, which decides the size of a burst.
+async fn time_writes(
+    lab: &Lab<'_>,
+    writer: &mut Writer<'_>,
+    count: u32,
+) -> Result<Observation, Failure> {
+    let lines = [writer.work_control(count as usize)];
+    let seen = require_pass(lab.run_lines(writer, "writes", &lines).await?, writer, &[])?;
+    writer.piece_time = seen.trace.time_of(Phase::Control) / count;
+    Ok(seen)
 }
 
 /// Replaces the machines by those of the old release. Returns the writer for clusters that start there.

@@ -10,20 +10,21 @@ use super::baseline::Baseline;
 use super::copies::Copies;
 use super::experiments::experiment::{Effect, Experiment};
 use super::experiments::schedule::Schedule;
-use super::experiments::script::Phase;
+use super::experiments::script::{Phase, needs_memory_volumes};
 use super::experiments::writer::Writer;
 use super::findings::confirmation::confirm;
 use super::findings::contract::rule_out_page;
 use super::findings::judge::{Symptom, find_symptoms, summarize};
 use super::findings::register::{Register, Suspicion};
 use super::hash::hash;
-use super::lab::copy::{Condition, Lab, Observation, needs_own_machines};
+use super::lab::copy::{Condition, Lab, Observation};
 use super::results::Severity;
 use super::rules::rule::Purpose;
 use super::scenarios;
 use super::shared::{Shared, Update};
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
+use crate::run::memory::Memory;
 use crate::timeline::work::ProblemKind;
 
 /// After so many experiments in a row without a result, more would be in vain.
@@ -44,6 +45,8 @@ pub(super) struct Explorer<'a> {
     register: Register<'a>,
     copies: &'a Copies<'a>,
     topology: RefCell<Topology>,
+    /// The messages of the work, which one sweep learns for the later ones.
+    memory: Memory,
     /// The experiments that a copy has begun.
     taken: RefCell<HashSet<String>>,
     /// Those that belong to other parts.
@@ -64,6 +67,7 @@ impl<'a> Explorer<'a> {
             register: Register::new(shared, baseline.writer, baseline.usual_lines),
             copies,
             topology: baseline.topology.into(),
+            memory: Memory::default(),
             taken: RefCell::default(),
             foreign: HashSet::new(),
             repeated: RefCell::default(),
@@ -93,13 +97,13 @@ impl<'a> Explorer<'a> {
             .advise_on_budget(schedule.open.len(), schedule.least_time());
         let working = self
             .copies
-            .run_workers(labs, &self.changed, |lab| self.work(lab));
+            .run_workers(labs, &self.changed, |lab| self.work(lab, labs));
         let result = working.await;
         self.note_open();
         result
     }
 
-    async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
+    async fn work(&self, lab: &Lab<'_>, labs: &[Lab<'_>]) -> Result<(), Failure> {
         while !self.shared.ending.is_cancelled() && !self.is_finished.get() {
             // Its health checks and servers would go on loading the workstation.
             if !self.copies.may_work(lab) && lab.condition.get() != Condition::Absent {
@@ -109,7 +113,7 @@ impl<'a> Explorer<'a> {
             let job = self
                 .copies
                 .may_work(lab)
-                .then(|| self.take_job(lab))
+                .then(|| self.take_job(lab, labs))
                 .flatten();
             let Some(job) = job else {
                 // The first copy always takes part, so no job is left if it finds none.
@@ -152,8 +156,14 @@ impl<'a> Explorer<'a> {
         open.find(|experiment| start + experiment.length() < settings.budget())
     }
 
-    fn take_job(&self, lab: &Lab<'_>) -> Option<Job> {
-        let schedule = self.schedule();
+    fn take_job(&self, lab: &Lab<'_>, labs: &[Lab<'_>]) -> Option<Job> {
+        let mut schedule = self.schedule();
+        // This copy would need new machines to fill a volume, and another one has them.
+        if !lab.can_fill_volumes() && labs.iter().any(Lab::has_memory_volumes) {
+            schedule
+                .open
+                .sort_by_cached_key(|experiment| self.fills_volumes(experiment));
+        }
         let has_first_tries = schedule.has_first_tries;
         let wait = if lab.works() {
             Duration::ZERO
@@ -197,19 +207,27 @@ impl<'a> Explorer<'a> {
     }
 
     fn starts_own_machines(&self, lab: &Lab<'_>, experiment: &Experiment) -> bool {
-        !self.copies.is_untried(lab) && needs_own_machines(&self.writer.experiment(experiment))
+        !self.copies.is_untried(lab) && self.fills_volumes(experiment)
+    }
+
+    fn fills_volumes(&self, experiment: &Experiment) -> bool {
+        experiment.scenario.needs_work()
+            && needs_memory_volumes(&self.writer.experiment(experiment))
     }
 
     async fn try_experiment(&self, lab: &Lab<'_>, experiment: &Experiment) -> Result<(), Failure> {
         let name = experiment.name();
         let lines = self.writer.experiment(experiment);
-        let seen = match lab.prepare(&self.writer, Some(&self.writer.setup()), &lines) {
-            Ok(test) => lab.run(&name, test).await?,
+        let mut test = match lab.prepare(&self.writer, Some(&self.writer.setup()), &lines) {
+            Ok(test) => test,
             Err(failure) => {
                 self.add_unsupported(name, &failure);
                 return Ok(());
             }
         };
+        test.memory = Some(self.memory.clone());
+        let has_setup = test.has_setup;
+        let seen = lab.run(&name, test).await?;
         if let Some(failure) = seen
             .trace
             .failure()
@@ -231,6 +249,13 @@ impl<'a> Explorer<'a> {
             && self.repeated.borrow_mut().insert(name.clone())
         {
             self.shared.note(format!("{name} runs again: {doubt}"));
+            return Ok(());
+        }
+        if has_setup
+            && seen.trace.last_phase() < Phase::Fault
+            && let Some(failure) = seen.trace.failure()
+        {
+            self.give_up_full_volumes(experiment, failure);
             return Ok(());
         }
         let symptoms = find_symptoms(&self.writer, experiment, Purpose::Search, &seen.trace);
@@ -277,14 +302,33 @@ impl<'a> Explorer<'a> {
         gaps.unsupported.insert(name, failure.message.clone());
     }
 
+    /// The cluster does not start with its volumes in memory, probably because its data is too large.
+    fn give_up_full_volumes(&self, failed: &Experiment, failure: &Failure) {
+        let failure = failure
+            .clone()
+            .prefixed("the cluster does not start with `volumes: memory`");
+        self.shared
+            .note(format!("No volume is filled, because {}", failure.message));
+        for experiment in self.schedule().open.iter().chain([failed]) {
+            if self.fills_volumes(experiment) {
+                self.add_unsupported(experiment.name(), &failure);
+            }
+        }
+    }
+
     /// If the link has no message at all, the other sweeps of it would be in vain too.
     fn add_unreached(&self, experiment: &Experiment, seen: &Observation) {
-        let first_gap = seen.trace.sweep().and_then(|sweep| sweep.gaps.first());
+        let sweep = seen.trace.sweep();
+        let first_gap = sweep.and_then(|sweep| sweep.gaps.first());
         let reason = first_gap.map_or(
             "no such message of the work was seen on this link",
             String::as_str,
         );
-        let gaps = &mut self.shared.results.borrow_mut().not_covered;
+        let mut results = self.shared.results.borrow_mut();
+        if let Some(sweep) = sweep {
+            results.add_sweep(&experiment.name(), sweep);
+        }
+        let gaps = &mut results.not_covered;
         gaps.messages.insert(experiment.name(), vec![reason.into()]);
         gaps.unreached.insert(experiment.name());
         if experiment.scenario.fault == scenarios::SWEEP_CUT.fault {

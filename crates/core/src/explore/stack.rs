@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::experiments::step::write_one_or_list;
-use super::lab::template::{Template, UNFINISHED_FILE};
+use super::lab::template::{Layout, Template, UNFINISHED_FILE};
 use super::results::Finding;
 use super::settings::{Concurrency, Settings};
 use super::upgrade::old_release::OldRelease;
@@ -89,7 +89,7 @@ impl Stack {
         chosen: Option<&Cluster>,
         settings: Settings,
     ) -> Result<Self, config::Error> {
-        let session = template.open(&[], true).map_err(|error| {
+        let session = template.open(&[], Layout::default()).map_err(|error| {
             // It would make later commands fail too.
             if release.is_some() {
                 template.finish();

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::request::Request;
 use super::script::Script;
 use super::survey::Survey;
 use super::target::{Cast, Extent, Target};
@@ -83,8 +84,9 @@ pub(in crate::explore) enum Effect {
 pub(in crate::explore) enum Writers {
     /// Before, during and after the fault.
     Throughout,
-    /// Very often. The cluster may work that off before it must recover.
-    Burst,
+    /// Very often: the fault meets as many writes as the cluster can work off in this time. It may do that before it
+    /// must recover.
+    Burst(Duration),
     /// Only after the recovery, because the fault must meet an idle member.
     Afterwards,
     /// Its own steps write, and apply the rules.
@@ -112,6 +114,8 @@ pub(in crate::explore) struct Scenario {
     pub hazards: &'static [Hazard],
     /// The worth of trying one of its hazards on a service for the first time.
     pub worth: f64,
+    /// Reduces that worth for targets that the work is unlikely to depend on.
+    pub chance: fn(Request<'_>, &Cast) -> f64,
     /// Forms that have bugs of their own.
     pub forms: &'static [Form],
     /// Forms that seldom show more. They fill the rest of the budget.
@@ -120,6 +124,8 @@ pub(in crate::explore) struct Scenario {
     pub milder: fn(&Cast) -> Vec<Experiment>,
     /// Whether it shows its bugs only if it hits a request at the right moment.
     pub needs_luck: bool,
+    /// Whether its fault meets the work at a certain stage in every run.
+    pub is_exact: bool,
     /// Whether it loses data that an orderly stop would have saved. On a store, it then runs before all other faults.
     pub needs_unsaved_data: bool,
     /// Whether clients can fail under it for another reason than under its milder forms, with the same
@@ -143,10 +149,12 @@ impl Scenario {
         cost: Duration::from_secs(5),
         hazards: &[],
         worth: 1.0,
+        chance: |_, _| 1.0,
         forms: &[],
         spare_forms: &[],
         milder: |_| Vec::new(),
         needs_luck: false,
+        is_exact: false,
         needs_unsaved_data: false,
         is_distinct: false,
         writers: Writers::Throughout,

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use super::experiment::{Effect, Experiment, Form, Hazard, Scenario};
+use super::request::Request;
 use super::survey::Survey;
 use super::target::{Cast, Extent, Target};
 use crate::explore::findings::merge::is_predicted;
@@ -61,7 +62,8 @@ impl Schedule {
         let seed = stack.settings.seed();
         let mut has_first_tries = false;
         open.sort_by_cached_key(|experiment| {
-            let worth = coverage.worth_of(experiment);
+            let chance = (experiment.scenario.chance)(Request(&results.request), &experiment.cast);
+            let worth = chance * coverage.worth_of(experiment);
             // It would fail for a known reason, and then cost new machines.
             let is_hidden = is_predicted(results, experiment);
             has_first_tries |= !is_hidden && !experiment.is_long() && worth >= VARIED;

@@ -45,6 +45,13 @@ impl Line {
     }
 }
 
+pub(in crate::explore) fn needs_memory_volumes<'a>(
+    lines: impl IntoIterator<Item = &'a Line>,
+) -> bool {
+    let mut lines = lines.into_iter();
+    lines.any(|line| matches!(line.step, Step::WithFullVolumes(..)))
+}
+
 /// One fault. A scenario gives its `faults` and `repairs`, and the rules add the rest.
 #[derive(Default)]
 pub(in crate::explore) struct Script {

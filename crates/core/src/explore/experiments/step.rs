@@ -140,10 +140,6 @@ pub(in crate::explore) struct Dialect<'a> {
 }
 
 impl Step {
-    pub fn needs_memory_volumes(&self) -> bool {
-        matches!(self, Self::WithFullVolumes(..))
-    }
-
     /// Returns `None` if the cluster has no use for it.
     pub fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
         Some(match self {

@@ -141,6 +141,16 @@ impl Survey {
             .collect()
     }
 
+    /// Each store with each of its clients that no request leads to, so that work can wait for it there.
+    pub fn stores_with_workers(&self) -> Vec<Cast> {
+        let links = self.links_between_services().into_iter();
+        links
+            .filter(|link| !link.target.is_requested && link.other.is_store)
+            .filter(|link| link.target.service != link.other.service)
+            .map(|link| Cast::two(&link.other, &link.target))
+            .collect()
+    }
+
     /// The second and the first replica of each service.
     pub fn replica_pairs(&self) -> Vec<Cast> {
         let pair = |service: &Target| {

@@ -7,11 +7,7 @@ use serde_json::{Value, json};
 
 use crate::timeline::work::MessageFault;
 
-const SHORTEST_INTERVAL: Duration = Duration::from_millis(30);
-/// The writes of a burst are spread over this time.
-const BURST_TIME: Duration = Duration::from_secs(18);
-/// A slow cluster gets only as many as it can work off in this time.
-const DRAIN_TIME: Duration = Duration::from_secs(180);
+const SHORTEST_INTERVAL: Duration = Duration::from_millis(20);
 /// A write that hangs for longer would only prolong each experiment.
 const GRACE: &str = "2s";
 
@@ -23,10 +19,28 @@ pub(in crate::explore) struct WorkLimits(pub BTreeMap<&'static str, Duration>);
 pub(in crate::explore) enum Rate {
     /// The workload fits it to the cluster.
     Fitted,
-    /// For a cluster that finishes a piece of work this often.
-    Burst(Duration),
+    /// At most `count` writes, one in each `interval`.
+    Fixed { count: usize, interval: Duration },
+}
+
+impl Rate {
     /// So many writes, in quick succession.
-    Count(usize),
+    pub fn quick(count: usize) -> Self {
+        Self::Fixed {
+            count,
+            interval: SHORTEST_INTERVAL,
+        }
+    }
+
+    /// A fault of this `length` meets as many writes as the cluster does in `drain_time`, if each takes `piece_time`.
+    pub(super) fn burst(length: Duration, drain_time: Duration, piece_time: Duration) -> Self {
+        let interval = piece_time
+            .mul_f64(length.div_duration_f64(drain_time))
+            .clamp(SHORTEST_INTERVAL, length);
+        // The writes also go on while members stop and start.
+        let count = (2 * length).div_duration_f64(interval) as usize;
+        Self::Fixed { count, interval }
+    }
 }
 
 /// The keys of the step `sweep`.
@@ -62,19 +76,9 @@ impl WorkLimits {
 /// `commands` has the keys `write`, `read` and `from`.
 pub(super) fn write_workload(commands: &Value, rate: Rate, limits: &WorkLimits) -> Value {
     let mut keys = commands.clone();
-    match rate {
-        Rate::Fitted => {}
-        Rate::Burst(piece_time) => {
-            let interval = piece_time
-                .mul_f64(BURST_TIME.div_duration_f64(DRAIN_TIME))
-                .clamp(SHORTEST_INTERVAL, BURST_TIME);
-            keys["count"] = json!(BURST_TIME.as_millis() / interval.as_millis());
-            keys["every"] = seconds(interval).into();
-        }
-        Rate::Count(count) => {
-            keys["count"] = count.into();
-            keys["every"] = seconds(SHORTEST_INTERVAL).into();
-        }
+    if let Rate::Fixed { count, interval } = rate {
+        keys["count"] = count.into();
+        keys["every"] = seconds(interval).into();
     }
     keys["grace"] = GRACE.into();
     limits.add_to(&mut keys);
@@ -91,5 +95,27 @@ impl SweepKeys {
         keys["budget"] = json!(self.budget.map(seconds));
         self.limits.add_to(&mut keys);
         json!({"sweep": keys})
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slow_cluster_gets_a_smaller_burst() {
+        let fit = |piece_millis| {
+            let piece_time = Duration::from_millis(piece_millis);
+            Rate::burst(Duration::from_secs(10), Duration::from_secs(40), piece_time)
+        };
+        assert_eq!(fit(1), Rate::quick(1000));
+        let interval = Duration::from_millis(500);
+        assert_eq!(
+            fit(2000),
+            Rate::Fixed {
+                count: 40,
+                interval
+            }
+        );
     }
 }

@@ -11,6 +11,7 @@ use super::work::{Rate, WorkLimits};
 const SWEEP_BUDGET: Duration = Duration::from_secs(180);
 /// Enough to meet each connection of a small pool.
 const LATER_WRITES: usize = 10;
+const LONG_BURST_FACTOR: u32 = 4;
 
 /// `lines` lead from the fault to the recovery.
 pub(super) fn add_writers(
@@ -30,17 +31,21 @@ pub(super) fn add_writers(
                 }
             }
         }
-        Writers::Burst => {
+        Writers::Burst(mut drain_time) => {
+            if experiment.is_long() {
+                drain_time *= LONG_BURST_FACTOR;
+            }
+            let rate = Rate::burst(experiment.length(), drain_time, piece_time);
             let aftermath =
                 lines.split_off(lines.partition_point(|line| line.phase < Phase::Recovery));
-            surround_with_writers(lines, Rate::Burst(piece_time), limits);
+            surround_with_writers(lines, rate, limits);
             lines.extend(aftermath);
         }
         Writers::Throughout if experiment.has_requests => {
             surround_with_writers(lines, Rate::Fitted, limits);
         }
         Writers::Throughout | Writers::Afterwards => {
-            let work = Step::Work(Rate::Count(LATER_WRITES), limits);
+            let work = Step::Work(Rate::quick(LATER_WRITES), limits);
             lines.push(Line::new(Phase::Audit, "New work gets through.", work));
         }
     }

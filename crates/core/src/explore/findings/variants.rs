@@ -37,8 +37,8 @@ pub(super) fn list_milder(experiment: &Experiment, symptom: &Symptom) -> Vec<Exp
     }
     list.reverse();
     // A plain fault would damage the work only by luck.
-    if experiment.scenario.is_sweep() && symptom.rule.is_about_work() {
-        list.retain(|milder| milder.scenario.is_sweep());
+    if experiment.scenario.is_exact && symptom.rule.is_about_work() {
+        list.retain(|milder| milder.scenario.is_exact);
     }
     if experiment.scenario.is_distinct
         && symptom.breach.members.is_empty()
@@ -147,7 +147,7 @@ fn replay(earlier: &[Experiment], last: &Experiment) -> Rounds {
     Rounds::series([earlier, std::slice::from_ref(last)].concat())
 }
 
-/// The sweeps that set the fault of `experiment` at exact moments.
+/// The experiments that set the fault of `experiment` at exact moments.
 pub(super) fn list_exact(experiment: &Experiment, survey: &Survey) -> Vec<Experiment> {
     let lost = experiment.lost_services();
     let kills = matches!(
@@ -155,16 +155,17 @@ pub(super) fn list_exact(experiment: &Experiment, survey: &Survey) -> Vec<Experi
         Effect::SwitchesOff | Effect::TakesBoth | Effect::Replaces | Effect::Reorders
     );
     let mut list = Vec::new();
-    for scenario in scenarios::ALL {
-        let Effect::AtMessages(fault) = scenario.effect else {
-            continue;
-        };
+    for scenario in scenarios::ALL.iter().filter(|scenario| scenario.is_exact) {
         let mut casts = (scenario.casts)(survey);
-        casts.retain(|cast| match fault {
-            MessageFault::Cut => cast.services().any(|service| lost.contains(service)),
-            MessageFault::Hold => !kills && lost.contains(&cast.other.service),
-            MessageFault::KillClient => kills && lost.contains(&cast.target.service),
-            MessageFault::KillServer => kills && lost.contains(&cast.other.service),
+        casts.retain(|cast| match scenario.effect {
+            Effect::AtMessages(MessageFault::Cut) => {
+                cast.services().any(|service| lost.contains(service))
+            }
+            Effect::AtMessages(MessageFault::Hold) => !kills && lost.contains(&cast.other.service),
+            Effect::AtMessages(MessageFault::KillServer) => {
+                kills && lost.contains(&cast.other.service)
+            }
+            _ => kills && lost.contains(&cast.target.service),
         });
         list.extend(
             casts

@@ -10,15 +10,17 @@ use tokio::time::{Instant, interval_at};
 use tokio_util::sync::CancellationToken;
 
 use super::output::{Output, WORKSTATION};
+use super::template::Layout;
 use super::trace::Trace;
 use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
 use crate::explore::experiments::experiment::Experiment;
-use crate::explore::experiments::script::{Line, Phase};
+use crate::explore::experiments::script::{Line, Phase, needs_memory_volumes};
 use crate::explore::experiments::writer::Writer;
 use crate::explore::shared::Shared;
 use crate::explore::stack::plan_only_cluster;
 use crate::plan::{Command, Item, Plan};
+use crate::run::memory::Memory;
 use crate::run::{self, RunHandle};
 
 /// The names of the first runs, whose warnings are shown.
@@ -45,6 +47,8 @@ pub(in crate::explore) struct Lab<'a> {
     /// Counts from 0.
     pub number: usize,
     pub condition: Cell<Condition>,
+    /// Whether its last machines were made for a full volume. Later experiments use them too.
+    has_memory_volumes: Cell<bool>,
     /// The experiments that its machines have been through.
     pub history: RefCell<Vec<Experiment>>,
     /// Those that were shown. Each run repeats most of them.
@@ -65,7 +69,11 @@ pub(in crate::explore) struct Prepared {
     session: Session,
     plan: Plan,
     trace: Trace,
-    has_own_machines: bool,
+    /// Whether it begins with new machines.
+    pub has_setup: bool,
+    has_memory_volumes: bool,
+    /// What its steps may know from earlier runs.
+    pub memory: Option<Memory>,
 }
 
 /// The content of the reminders during a long run.
@@ -81,6 +89,7 @@ impl<'a> Lab<'a> {
             shared,
             number,
             condition: Condition::Absent.into(),
+            has_memory_volumes: false.into(),
             history: RefCell::default(),
             warnings: RefCell::default(),
         }
@@ -90,7 +99,17 @@ impl<'a> Lab<'a> {
         matches!(self.condition.get(), Condition::New | Condition::Used)
     }
 
-    /// Plans `lines` on machines that have run the steps `done`, or else on new machines.
+    pub fn has_memory_volumes(&self) -> bool {
+        self.has_memory_volumes.get()
+    }
+
+    /// Whether a volume can be filled without new machines.
+    pub fn can_fill_volumes(&self) -> bool {
+        self.works() && self.has_memory_volumes()
+    }
+
+    /// Plans `lines` on machines that have run the steps `done`, or else on new machines. Volumes cannot shrink, so
+    /// lines that fill one may need new machines anyway, which run `done` again.
     pub fn prepare(
         &self,
         writer: &Writer<'_>,
@@ -101,9 +120,14 @@ impl<'a> Lab<'a> {
         let mut steps = writer.render_steps(done.unwrap_or_default());
         let first_step = stack.template.inherited + steps.len() + 1;
         steps.extend(writer.render_steps(lines));
-        // The engine could publish its ports for only one copy.
-        let publishes = !(self.shared.has_private_ports.get() && stack.has_engine_ports());
-        let session = stack.template.open(&steps, publishes).map_err(|error| {
+        let fills_volumes = needs_memory_volumes(lines);
+        let has_setup = done.is_none() || (fills_volumes && !self.can_fill_volumes());
+        let layout = Layout {
+            // The engine could publish its ports for only one copy.
+            hides_ports: self.shared.has_private_ports.get() && stack.has_engine_ports(),
+            has_memory_volumes: fills_volumes || (!has_setup && self.has_memory_volumes()),
+        };
+        let session = stack.template.open(&steps, layout).map_err(|error| {
             let first = error.problems.first();
             Failure {
                 hints: first
@@ -115,7 +139,6 @@ impl<'a> Lab<'a> {
         })?;
         let mut plan = plan_only_cluster(&session, Command::Test)
             .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;
-        let has_own_machines = needs_own_machines(lines);
         for task in &mut plan.tasks {
             if let Some(obstacle) = task.obstacles.first() {
                 return Err(Failure {
@@ -123,7 +146,7 @@ impl<'a> Lab<'a> {
                     ..Failure::new(Cause::Config, &obstacle.message)
                 });
             }
-            if done.is_some() && !has_own_machines {
+            if !has_setup {
                 task.items.retain(
                     |item| matches!(item, Item::Step { number, .. } if *number >= first_step),
                 );
@@ -137,7 +160,9 @@ impl<'a> Lab<'a> {
             session,
             plan,
             trace,
-            has_own_machines,
+            has_setup,
+            has_memory_volumes: layout.has_memory_volumes,
+            memory: None,
         })
     }
 
@@ -157,7 +182,6 @@ impl<'a> Lab<'a> {
         if self.condition.get() == Condition::New {
             return Ok(());
         }
-        self.history.take();
         let test = self.prepare(writer, None, &writer.setup())?;
         let seen = self.run("new machines", test).await?;
         if let Some(failure) = seen.trace.failure() {
@@ -177,7 +201,9 @@ impl<'a> Lab<'a> {
         name: &str,
         lines: &[Line],
     ) -> Result<Observation, Failure> {
-        if !needs_own_machines(lines) {
+        if needs_memory_volumes(lines) {
+            self.has_memory_volumes.set(false);
+        } else {
             self.renew(writer).await?;
         }
         let seen = self.run_lines(writer, name, lines).await;
@@ -190,13 +216,13 @@ impl<'a> Lab<'a> {
         let ending = &self.shared.ending;
         if !ending.is_cancelled() {
             self.condition.set(Condition::Broken);
-            let has_own_machines = test.has_own_machines;
-            if has_own_machines {
+            self.has_memory_volumes.set(test.has_memory_volumes);
+            if test.has_setup {
                 self.history.take();
             }
             let seen = self.execute(name, test, ending).await;
             if !ending.is_cancelled() {
-                if seen.trace.failure().is_none() && !has_own_machines {
+                if seen.trace.failure().is_none() {
                     self.condition.set(Condition::Used);
                 }
                 return Ok(seen);
@@ -219,7 +245,9 @@ impl<'a> Lab<'a> {
             session: stack.session.clone(),
             plan,
             trace: Trace::default(),
-            has_own_machines: false,
+            has_setup: false,
+            has_memory_volumes: false,
+            memory: None,
         };
         let seen = self.execute("cleanup", test, &options.stop.now).await;
         let interruption = options.stop.now.is_cancelled().then(Failure::interrupted);
@@ -227,6 +255,7 @@ impl<'a> Lab<'a> {
             return Err(failure.hint("Machines may remain. `kitchen destroy` removes them."));
         }
         self.condition.set(Condition::Absent);
+        self.has_memory_volumes.set(false);
         Ok(())
     }
 
@@ -236,6 +265,7 @@ impl<'a> Lab<'a> {
             session,
             mut plan,
             trace,
+            memory,
             ..
         } = test;
         if self.number > 0 {
@@ -253,6 +283,7 @@ impl<'a> Lab<'a> {
         let mut control = shared.options.control.clone();
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
         control.has_private_ports = shared.has_private_ports.get();
+        control.memory = memory;
         let options = run::Options {
             seed: shared.stack.settings.seed(),
             ..run::Options::default()
@@ -332,11 +363,6 @@ impl<'a> Lab<'a> {
             _ => {}
         }
     }
-}
-
-/// Volumes cannot shrink, so such lines run their setup again, and no others use these machines.
-pub(in crate::explore) fn needs_own_machines(lines: &[Line]) -> bool {
-    lines.iter().any(|line| line.step.needs_memory_volumes())
 }
 
 impl Observation {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::secrets::{find_secrets, hide_secrets};
 use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
 use crate::config::{self, Problem};
-use crate::explore::experiments::script::Line;
+use crate::explore::experiments::script::{Line, needs_memory_volumes};
 use crate::explore::experiments::step::{Step, write_one_or_list};
 use crate::matrix::{Cluster, list_setup};
 use crate::{Session, SessionOptions};
@@ -26,6 +26,14 @@ pub(in crate::explore) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 /// The keys of steps whose values are commands of the user.
 const COMMAND_KEYS: [&str; 3] = ["command", "write", "read"];
+
+/// The settings of Compose that differ between the files of one exploration.
+#[derive(Clone, Copy, Default)]
+pub(in crate::explore) struct Layout {
+    /// Whether the engine gets no host port.
+    pub hides_ports: bool,
+    pub has_memory_volumes: bool,
+}
 
 /// A kitchen file without its steps.
 #[derive(Clone)]
@@ -105,17 +113,13 @@ impl Template {
         })
     }
 
-    /// All before the steps. Unless it `publishes`, the engine gets no host port.
-    fn render_head(&self, steps: &[(&Line, Value)], publishes: bool) -> String {
+    /// All before the steps.
+    fn render_head(&self, layout: Layout) -> String {
         let mut compose = self.compose.clone();
-        if let Some(keys) = &mut compose
-            && steps
-                .iter()
-                .any(|(line, _)| line.step.needs_memory_volumes())
-        {
+        if let Some(keys) = compose.as_mut().filter(|_| layout.has_memory_volumes) {
             keys["volumes"] = json!("memory");
         }
-        if let Some(keys) = compose.as_mut().filter(|_| !publishes) {
+        if let Some(keys) = compose.as_mut().filter(|_| layout.hides_ports) {
             keys["ports"] = json!("none");
         }
         let compose = compose.map(|keys| format!("compose: {}\n", to_yaml(&keys)));
@@ -142,8 +146,8 @@ impl Template {
         head + "  steps:\n"
     }
 
-    fn render(&self, steps: &[(&Line, Value)], publishes: bool) -> String {
-        let mut text = self.render_head(steps, publishes) + &render_lines(steps, &quote);
+    fn render(&self, steps: &[(&Line, Value)], layout: Layout) -> String {
+        let mut text = self.render_head(layout) + &render_lines(steps, &quote);
         if steps.is_empty() {
             text += "  - sleep 1ms\n";
         }
@@ -151,12 +155,8 @@ impl Template {
     }
 
     /// Opens the project with a kitchen file that has these steps.
-    pub fn open(
-        &self,
-        steps: &[(&Line, Value)],
-        publishes: bool,
-    ) -> Result<Session, config::Error> {
-        self.write(UNFINISHED_FILE, &self.render(steps, publishes))
+    pub fn open(&self, steps: &[(&Line, Value)], layout: Layout) -> Result<Session, config::Error> {
+        self.write(UNFINISHED_FILE, &self.render(steps, layout))
             .map_err(|error| Problem::error(format!("write {UNFINISHED_FILE}: {error}")))?;
         let mut options = self.options.clone();
         options.configuration.project = Some(PathBuf::from(UNFINISHED_FILE));
@@ -174,7 +174,7 @@ impl Template {
                 let comment = "# Not a test. With this file, `list`, `destroy` and `gc` find the machines of an exploration.\n";
                 self.write(
                     PROJECT_FILE,
-                    &(comment.to_owned() + &self.render(&[], true)),
+                    &(comment.to_owned() + &self.render(&[], Layout::default())),
                 )
             }
         }
@@ -215,7 +215,10 @@ impl Template {
                 self.write(file, value)?;
             }
         }
-        text += &self.render_head(steps, true);
+        text += &self.render_head(Layout {
+            has_memory_volumes: needs_memory_volumes(steps.iter().map(|(line, _)| *line)),
+            hides_ports: false,
+        });
         text += &render_lines(steps, &quote_command);
         self.write(path, &text)
     }

@@ -13,16 +13,21 @@ const LOAD_AFTER_RETURN: Duration = Duration::from_secs(4);
 
 pub(in crate::explore) static BACKLOG: Scenario = Scenario {
     fault: "backlog",
-    describe: |cast, _| format!("the return of {} to a large backlog", cast.target),
+    describe: |cast, long| match long {
+        "" => format!("the return of {} to a large backlog", cast.target),
+        _ => format!("the return of {} to a very large backlog", cast.target),
+    },
     casts: Survey::inner_services,
     steps,
     effect: Effect::Overloads,
     length: Duration::from_secs(14),
     cost: Duration::from_secs(15),
     hazards: &[Hazard::Own("backlog")],
-    worth: 5.0,
+    // It also shows leaks, because a client that needs the service gets hundreds of errors.
+    worth: 9.0,
+    forms: &[Form::Long],
     milder: |cast| vec![RESTART.on(&cast.target)],
-    writers: Writers::Burst,
+    writers: Writers::Burst(Duration::from_secs(40)),
     ..Scenario::BASE
 };
 

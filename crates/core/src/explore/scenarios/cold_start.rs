@@ -26,7 +26,7 @@ pub(in crate::explore) static COLD_START: Scenario = Scenario {
     effect: Effect::Reorders,
     cost: Duration::from_secs(11),
     hazards: &[Hazard::Own("first request")],
-    worth: 2.0,
+    worth: 4.5,
     milder: |cast| vec![RESTART.on(&cast.other), RESTART.on(&cast.target)],
     writers: Writers::Afterwards,
     ..Scenario::BASE

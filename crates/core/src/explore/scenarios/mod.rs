@@ -18,6 +18,7 @@ mod restart;
 mod silent_kill;
 mod slow;
 mod sweep;
+mod waiting_work;
 mod while_starting;
 
 pub(super) use new_address::NEW_ADDRESS;
@@ -43,10 +44,12 @@ pub(super) static ALL: &[&Scenario] = &[
     &in_turn::KILL_IN_TURN,
     &while_starting::KILL_WHILE_STARTING,
     &host_crash::HOST_CRASH,
+    &waiting_work::KILL_WITH_WAITING_WORK,
+    &waiting_work::RECREATE_WITH_WAITING_WORK,
     &cold_start::COLD_START,
     &backlog::BACKLOG,
     &full_volume::FULL_VOLUME,
-    &full_volume::CRASH_ON_FULL_VOLUME,
+    &full_volume::RESTART_ON_FULL_VOLUME,
     &sweep::SWEEP_CUT,
     &sweep::SWEEP_HOLD,
     &sweep::SWEEP_CLIENT,

@@ -32,6 +32,7 @@ pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
     steps: |cast, _| write_sweep(cast, MessageFault::Hold),
     effect: Effect::AtMessages(MessageFault::Hold),
     hazards: &[Hazard::Own("late reply")],
+    worth: 6.5,
     forms: &[Form::Long],
     ..SWEEP
 };
@@ -43,7 +44,8 @@ pub(in crate::explore) static SWEEP_CLIENT: Scenario = Scenario {
     steps: |cast, _| write_sweep(cast, MessageFault::KillClient),
     effect: Effect::AtMessages(MessageFault::KillClient),
     hazards: &[Hazard::Own("crash of a client")],
-    worth: 8.0,
+    worth: 12.0,
+    chance: |request, cast| request.rate_client(cast),
     milder: |cast| vec![sweep_with_cuts(cast), KILL.on(&cast.target)],
     ..SWEEP
 };
@@ -63,6 +65,8 @@ const SWEEP: Scenario = Scenario {
     cost: Duration::from_secs(25),
     // Plain faults beside writers show many of the same bugs, and are quicker.
     worth: 2.5,
+    chance: |request, cast| request.rate_link(cast),
+    is_exact: true,
     milder: |cast| vec![sweep_with_cuts(cast)],
     writers: Writers::Own,
     ..Scenario::BASE
