@@ -136,7 +136,11 @@ impl Confirmation<'_> {
         if self.depends_on_moment(&suspicion.experiment) {
             candidates.splice(
                 ..0,
-                list_exact(&suspicion.experiment, &self.register.describer().survey),
+                list_exact(
+                    &suspicion.experiment,
+                    &suspicion.symptom,
+                    &self.register.describer().survey,
+                ),
             );
         }
         while !candidates.is_empty() && self.began.elapsed() < MILDER_LIMIT {

@@ -9,6 +9,7 @@ use crate::explore::experiments::script::Phase;
 use crate::explore::experiments::survey::Survey;
 use crate::explore::experiments::target::{Cast, Extent, Target};
 use crate::explore::experiments::writer::Rounds;
+use crate::explore::rules::KEEPS;
 use crate::explore::scenarios;
 use crate::timeline::work::MessageFault;
 
@@ -148,12 +149,17 @@ fn replay(earlier: &[Experiment], last: &Experiment) -> Rounds {
 }
 
 /// The experiments that set the fault of `experiment` at exact moments.
-pub(super) fn list_exact(experiment: &Experiment, survey: &Survey) -> Vec<Experiment> {
+pub(super) fn list_exact(
+    experiment: &Experiment,
+    symptom: &Symptom,
+    survey: &Survey,
+) -> Vec<Experiment> {
     let lost = experiment.lost_services();
     let kills = matches!(
         experiment.scenario.effect,
         Effect::SwitchesOff | Effect::TakesBoth | Effect::Replaces | Effect::Reorders
     );
+    let is_loss = symptom.rule.family == KEEPS.family;
     let mut list = Vec::new();
     for scenario in scenarios::ALL.iter().filter(|scenario| scenario.is_exact) {
         let mut casts = (scenario.casts)(survey);
@@ -161,11 +167,18 @@ pub(super) fn list_exact(experiment: &Experiment, survey: &Survey) -> Vec<Experi
             Effect::AtMessages(MessageFault::Cut) => {
                 cast.services().any(|service| lost.contains(service))
             }
-            Effect::AtMessages(MessageFault::Hold) => !kills && lost.contains(&cast.other.service),
+            // A restart also makes the clients wait, so that a lease may expire and the work run again.
+            Effect::AtMessages(MessageFault::Hold) => {
+                !(kills && is_loss) && lost.contains(&cast.other.service)
+            }
             Effect::AtMessages(MessageFault::KillServer) => {
                 kills && lost.contains(&cast.other.service)
             }
-            _ => kills && lost.contains(&cast.target.service),
+            Effect::AtMessages(MessageFault::KillClient) => {
+                kills && lost.contains(&cast.target.service)
+            }
+            // The others lose work that waits.
+            _ => kills && is_loss && lost.contains(&cast.target.service),
         });
         list.extend(
             casts
