@@ -4,6 +4,7 @@
 #![allow(unsafe_code)]
 
 use std::ffi::{CString, c_char, c_int, c_long, c_ulong, c_void};
+use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
@@ -29,6 +30,7 @@ unsafe extern "C" {
     safe fn setfsuid(user: u32) -> u32;
     safe fn kill(process: i32, signal: i32) -> i32;
     safe fn lseek(fd: c_int, offset: c_long, whence: c_int) -> c_long;
+    safe fn fallocate(fd: c_int, mode: c_int, offset: c_long, length: c_long) -> c_int;
     fn statvfs(path: *const c_char, fields: *mut c_ulong) -> c_int;
     fn mkfifo(path: *const c_char, mode: u32) -> c_int;
     fn llistxattr(path: *const c_char, names: *mut u8, size: usize) -> isize;
@@ -143,6 +145,12 @@ pub fn make_pipe(path: &Path) -> io::Result<()> {
         return Err(io::Error::last_os_error());
     }
     Ok(())
+}
+
+/// Makes `file` longer without writing to it, and takes the space for that. Returns false if it could not.
+pub fn extend_file(file: &File, bytes: u32) -> io::Result<bool> {
+    let end = file.metadata()?.len().cast_signed();
+    Ok(fallocate(file.as_raw_fd(), 0, end, bytes.into()) == 0)
 }
 
 /// The next part of `file` that is not a hole. It moves the file's position.

@@ -68,7 +68,8 @@ done >/dev/null 2>&1";
         .script("www/cgi-bin/done", &script("rm /dev/shm/$QUERY_STRING"));
     explore(&project)
         .exits(10)
-        .prints("keeps-waiting-work-queue-for-worker.yml");
+        .prints("keeps-waiting-work-queue-for-worker.yml")
+        .prints("A queue must write each job");
 }
 
 /// The bank accepts a torn record only at the end of its log.

@@ -50,6 +50,30 @@ fn sweep_works_without_root_and_without_a_route() {
     assert_nothing_is_left(&project);
 }
 
+/// The shop charges only if the bank has no such charge, and begins a second attempt beside a slow one.
+#[test]
+#[ignore = "needs compose, curl"]
+fn late_reply_lets_two_attempts_charge() {
+    let order = "ask() { timeout 8 wget -qO- bank/cgi-bin/$1?$QUERY_STRING; }
+ended=/tmp/$QUERY_STRING
+attempt() { found=$(ask find) && { [ -n \"$found\" ] || ask charge; } && touch $ended; }
+attempt &
+for _ in $(seq 30); do [ -e $ended ] || sleep 0.1; done
+[ -e $ended ] || attempt
+wait
+[ -e $ended ]";
+    project("", APPEND, "sweep: {COMMANDS, servers: bank, faults: hold}")
+        .script("www/cgi-bin/order", &script(order))
+        .script(
+            "www/cgi-bin/find",
+            &script("grep -sx $QUERY_STRING /data/ids || true"),
+        )
+        .kitchen("test")
+        .exits(10)
+        .prints("after a held reply at message 3")
+        .prints("rule `once`");
+}
+
 #[test]
 #[ignore = "needs compose, curl"]
 fn sweep_cuts_connections_of_ipv6() {

@@ -80,6 +80,14 @@ fn workload_ignores_other_lines_and_gives_the_id_only_once() {
 }
 
 #[test]
+fn workload_begins_no_write_after_its_time() {
+    with_workload("write: ./add, read: cat ids, for: 100ms, count: 1000000")
+        .kitchen("test")
+        .succeeds()
+        .prints("the rules hold for");
+}
+
+#[test]
 fn workload_names_the_ids_that_are_damaged() {
     for (read, rule, story) in [
         (

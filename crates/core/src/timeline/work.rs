@@ -155,7 +155,7 @@ impl Problem {
             ProblemKind::Doubled => "If this work may happen twice, write `once: false`.",
             ProblemKind::HalfDone => "If the application repairs this later, raise `agrees`.",
             ProblemKind::Unavailable => {
-                "If the cluster needs more time, raise `recovers`. A `read` must print all ids, and not only the first page."
+                "If acknowledged ids do not appear, either a worker has stopped, or a `read` prints only its first page. If the cluster needs more time, raise `recovers`."
             }
             ProblemKind::Unusable => {
                 "`write` must store the id that it gets as its last argument or in KITCHEN_ID. `read` must print the id of each effect, alone on a line, and not only a page of them."
@@ -164,7 +164,7 @@ impl Problem {
                 "Let it print all ids: follow the pages, raise their size, or ask the database."
             }
             ProblemKind::NotReached => {
-                "A sweep sees TCP between members. It cannot tell messages apart that differ in every run, as on some encrypted or multiplexed links."
+                "A sweep sees TCP between members. It cannot tell messages apart that differ in every run, as on some encrypted or multiplexed links. Reduce the other traffic on such a link, or test it with a `workload` beside plain faults."
             }
         }
     }

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::copy_protocol::Report;
+use crate::system::extend_file;
 
 const CHUNK: usize = 1 << 20;
 const RETRY_TIME: Duration = Duration::from_micros(200);
@@ -19,7 +20,10 @@ pub fn fill(directory: &str, name: &str) -> io::Result<()> {
     if !fs::read_to_string("/proc/self/mounts")?.contains(&format!(" {directory} tmpfs ")) {
         return Err(io::Error::other("the volume is not in memory"));
     }
-    let mut file = File::create(Path::new(directory).join(name))?;
+    let path = Path::new(directory).join(name);
+    let mut file = File::options().create(true).append(true).open(path)?;
+    // Writing all of it would take seconds on a busy machine.
+    while extend_file(&file, CHUNK as u32)? {}
     let zeros = vec![0; CHUNK];
     while append(&mut file, &zeros)? {}
     writeln!(io::stdout(), "{}", Report::Done)?;

@@ -132,6 +132,8 @@ pub(in crate::explore) struct Scenario {
     /// symptom. Their findings then keep separate reproducers.
     pub is_distinct: bool,
     pub writers: Writers,
+    /// The hint of a finding of lost work, if the scenario suggests its cause.
+    pub advice: Option<&'static str>,
 }
 
 impl Scenario {
@@ -158,6 +160,7 @@ impl Scenario {
         needs_unsaved_data: false,
         is_distinct: false,
         writers: Writers::Throughout,
+        advice: None,
     };
 
     pub fn is_of_link(&self) -> bool {

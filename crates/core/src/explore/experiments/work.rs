@@ -19,27 +19,26 @@ pub(in crate::explore) struct WorkLimits(pub BTreeMap<&'static str, Duration>);
 pub(in crate::explore) enum Rate {
     /// The workload fits it to the cluster.
     Fitted,
-    /// At most `count` writes, one in each `interval`.
-    Fixed { count: usize, interval: Duration },
+    /// So many writes, in quick succession.
+    Count(usize),
+    /// One write in each `interval`. It ends after `length`, so that it does not keep up an overload of the workstation.
+    Burst {
+        interval: Duration,
+        length: Duration,
+    },
 }
 
 impl Rate {
-    /// So many writes, in quick succession.
-    pub fn quick(count: usize) -> Self {
-        Self::Fixed {
-            count,
-            interval: SHORTEST_INTERVAL,
-        }
-    }
-
     /// A fault of this `length` meets as many writes as the cluster does in `drain_time`, if each takes `piece_time`.
     pub(super) fn burst(length: Duration, drain_time: Duration, piece_time: Duration) -> Self {
         let interval = piece_time
             .mul_f64(length.div_duration_f64(drain_time))
             .clamp(SHORTEST_INTERVAL, length);
         // The writes also go on while members stop and start.
-        let count = (2 * length).div_duration_f64(interval) as usize;
-        Self::Fixed { count, interval }
+        Self::Burst {
+            interval,
+            length: 2 * length,
+        }
     }
 }
 
@@ -76,9 +75,16 @@ impl WorkLimits {
 /// `commands` has the keys `write`, `read` and `from`.
 pub(super) fn write_workload(commands: &Value, rate: Rate, limits: &WorkLimits) -> Value {
     let mut keys = commands.clone();
-    if let Rate::Fixed { count, interval } = rate {
-        keys["count"] = count.into();
-        keys["every"] = seconds(interval).into();
+    match rate {
+        Rate::Fitted => {}
+        Rate::Count(count) => {
+            keys["count"] = count.into();
+            keys["every"] = seconds(SHORTEST_INTERVAL).into();
+        }
+        Rate::Burst { interval, length } => {
+            keys["every"] = seconds(interval).into();
+            keys["for"] = seconds(length).into();
+        }
     }
     keys["grace"] = GRACE.into();
     limits.add_to(&mut keys);
@@ -104,18 +110,15 @@ mod tests {
 
     #[test]
     fn slow_cluster_gets_a_smaller_burst() {
-        let fit = |piece_millis| {
+        for (piece_millis, interval_millis) in [(1, 20), (2000, 500), (60_000, 10_000)] {
             let piece_time = Duration::from_millis(piece_millis);
-            Rate::burst(Duration::from_secs(10), Duration::from_secs(40), piece_time)
-        };
-        assert_eq!(fit(1), Rate::quick(1000));
-        let interval = Duration::from_millis(500);
-        assert_eq!(
-            fit(2000),
-            Rate::Fixed {
-                count: 40,
-                interval
-            }
-        );
+            assert_eq!(
+                Rate::burst(Duration::from_secs(10), Duration::from_secs(40), piece_time),
+                Rate::Burst {
+                    interval: Duration::from_millis(interval_millis),
+                    length: Duration::from_secs(20)
+                }
+            );
+        }
     }
 }

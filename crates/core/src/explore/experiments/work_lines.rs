@@ -45,7 +45,7 @@ pub(super) fn add_writers(
             surround_with_writers(lines, Rate::Fitted, limits);
         }
         Writers::Throughout | Writers::Afterwards => {
-            let work = Step::Work(Rate::quick(LATER_WRITES), limits);
+            let work = Step::Work(Rate::Count(LATER_WRITES), limits);
             lines.push(Line::new(Phase::Audit, "New work gets through.", work));
         }
     }

@@ -366,7 +366,7 @@ impl<'a> Writer<'a> {
                 .0
                 .insert(RECOVERS.key, self.stack.settings.start_timeout());
         }
-        Line::new(Phase::Control, "", Step::Work(Rate::quick(count), limits))
+        Line::new(Phase::Control, "", Step::Work(Rate::Count(count), limits))
     }
 
     /// Whether `rule` judges the experiment of `case`.

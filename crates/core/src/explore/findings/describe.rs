@@ -13,6 +13,7 @@ use crate::explore::lab::template::DIRECTORY;
 use crate::explore::results::{Delay, Evidence, Finding};
 use crate::explore::scenarios::NEW_ADDRESS;
 use crate::explore::stack::Stack;
+use crate::timeline::work::ProblemKind;
 
 /// A file name must stay below the limits of file systems.
 const NAME_LENGTH: usize = 120;
@@ -61,6 +62,10 @@ impl Describer<'_> {
         if breach.error.is_none() && errors.len() == 1 {
             errors.clear();
         }
+        let advice = problem.map(|problem| match experiment.scenario.advice {
+            Some(advice) if problem.kind == ProblemKind::Lost => advice,
+            _ => problem.advice(),
+        });
         let fault = experiment.scenario.fault;
         let member = self.name_in_accept(experiment);
         Finding {
@@ -72,7 +77,7 @@ impl Describer<'_> {
             message: format!("{}{prelude}", breach.message),
             hint: self
                 .find_missing_start(experiment)
-                .or(problem.map(|problem| problem.advice().into()))
+                .or(advice.map(String::from))
                 .unwrap_or_default(),
             logs: error.chain(new_lines.quote_for_finding(&members)).collect(),
             accept: format!("{{rule: {}, member: {member}, fault: {fault}}}", rule.word),

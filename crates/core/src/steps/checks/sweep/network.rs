@@ -233,7 +233,7 @@ impl<'a> Network<'a> {
         }
     }
 
-    fn identify(&self, server: String, message: Message) -> Sighting {
+    pub fn identify(&self, server: String, message: Message) -> Sighting {
         let client = self
             .owners
             .get(&message.client)

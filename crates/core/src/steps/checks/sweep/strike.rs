@@ -25,6 +25,17 @@ pub(super) enum Strike {
     Hit,
     /// The client has waited for a held reply to the end.
     Outlasted,
+    /// A second attempt at the work has overtaken a held reply, which has then passed.
+    Overtaken,
+}
+
+/// What ends a hold before its time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum HoldEnd {
+    /// The client gives up.
+    GivingUp,
+    /// That, or a second attempt at the work gets its first reply, as after the end of a lease. Both then go on at once.
+    SecondAttempt,
 }
 
 pub(super) struct Striker<'s, 'a> {
@@ -33,6 +44,7 @@ pub(super) struct Striker<'s, 'a> {
     pub idle: &'s Idle,
     pub fault: MessageFault,
     pub hold: Duration,
+    pub hold_end: HoldEnd,
     /// The time for which the message can still come after the end of the write.
     pub patience: Duration,
     /// The message that has got the fault, even if that has failed afterwards.
@@ -140,19 +152,11 @@ impl Striker<'_, '_> {
 
     async fn await_release(&mut self, held: &Sighting) -> Strike {
         let mut strike = Strike::Outlasted;
-        let taps = &mut self.network.taps;
+        let mut second_attempt = None;
         loop {
-            match taps.next_report().await {
-                (suite, Report::Message(message)) => {
-                    // A client that had closed its side before the reply gives up without a packet,
-                    // and only its retry shows that.
-                    if message.has_id && !message.is_reply && message.client == held.message.client
-                    {
-                        strike = Strike::Hit;
-                    }
-                    taps.decide(&suite, &message, Decision::Pass).await;
-                }
-                (suite, _) if suite != held.server => {}
+            let sighting = match self.network.taps.next_report().await {
+                (suite, Report::Message(message)) => self.network.identify(suite, message),
+                (suite, _) if suite != held.server => continue,
                 (
                     _,
                     Report::Released {
@@ -160,6 +164,23 @@ impl Striker<'_, '_> {
                     },
                 ) => return strike,
                 _ => return Strike::Hit,
+            };
+            self.decide(&sighting, Decision::Pass).await;
+            let message = &sighting.message;
+            let connection = (sighting.server, message.connection);
+            if message.has_id && !message.is_reply && sighting.link == held.link {
+                second_attempt = Some(connection);
+                // A client that had closed its side before the reply gives up without a packet,
+                // and only its retry shows that.
+                if message.client == held.message.client {
+                    strike = Strike::Hit;
+                }
+            } else if message.is_reply
+                && second_attempt == Some(connection)
+                && self.hold_end == HoldEnd::SecondAttempt
+            {
+                self.decide(held, Decision::Pass).await;
+                return Strike::Overtaken;
             }
         }
     }

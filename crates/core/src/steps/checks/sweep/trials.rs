@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::naming::{Named, Sighting};
 use super::network::Network;
 use super::recording::Recording;
-use super::strike::{Strike, Striker};
+use super::strike::{HoldEnd, Strike, Striker};
 use crate::step::*;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
@@ -55,7 +55,7 @@ impl Trials<'_, '_> {
         let points = self.plan();
         let plan = format!(
             "one piece of work has {}; trying {}",
-            count_of(self.report.messages.len(), "message"),
+            count_of(self.report.messages.len(), "stable message"),
             count_of(points.len(), "point")
         );
         self.cx.report().note(plan).await;
@@ -128,7 +128,7 @@ impl Trials<'_, '_> {
             let strike = self.try_point(point).await?;
             self.report.reached += usize::from(strike != Strike::Missed);
             let result = match strike {
-                Strike::Hit => "ok",
+                Strike::Hit | Strike::Overtaken => "ok",
                 Strike::Outlasted => {
                     self.report.outlasted += 1;
                     "ok, but the client was not seen to give up"
@@ -153,13 +153,25 @@ impl Trials<'_, '_> {
     }
 
     /// A cut is quick, so it is repeated for each replica that gets work. One of them may have other code or settings.
+    /// A hold that has ended early is repeated until the client gives up.
     async fn try_point(&mut self, point: Point) -> Result<Strike, WorkError> {
         let link = &self.recording.learnt.messages[point.message].sample.link;
         let mut untried = self.network.list_suites(link);
-        let first = self.reach(point, &mut untried).await?;
+        let first = self
+            .reach(point, &mut untried, HoldEnd::SecondAttempt)
+            .await?;
+        if first == Strike::Overtaken {
+            let mut suites = self.network.list_suites(link);
+            let second = self.reach(point, &mut suites, HoldEnd::GivingUp).await?;
+            return Ok(if second == Strike::Missed {
+                Strike::Outlasted
+            } else {
+                second
+            });
+        }
         let mut last = first;
         while point.fault == MessageFault::Cut && last == Strike::Hit && !untried.is_empty() {
-            last = self.reach(point, &mut untried).await?;
+            last = self.reach(point, &mut untried, HoldEnd::GivingUp).await?;
         }
         Ok(first)
     }
@@ -169,6 +181,7 @@ impl Trials<'_, '_> {
         &mut self,
         point: Point,
         untried: &mut BTreeSet<String>,
+        hold_end: HoldEnd,
     ) -> Result<Strike, WorkError> {
         let message = &self.recording.learnt.messages[point.message];
         let began = Instant::now();
@@ -181,6 +194,7 @@ impl Trials<'_, '_> {
                 idle: &self.recording.idle,
                 fault: point.fault,
                 hold: self.program.hold,
+                hold_end,
                 patience: 2 * self.recording.lag + attempt * PATIENCE,
                 struck: None,
             };

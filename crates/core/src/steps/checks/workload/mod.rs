@@ -298,7 +298,9 @@ const KEYS: &[Key] = keys! {
     /// Time between two runs of `write`. Up to eight run at once.
     every: DURATION, default "twice the time of one piece of work, and more while nothing changes";
     /// The most runs of `write`.
-    count: Count, default "10, or any number in `during`";
+    count: Count, default "10, or any number in `during` or with `for`";
+    /// No run of `write` begins after this time.
+    for: DURATION, default "no limit";
     LIMIT;
     KEEPS;
     ONCE;

@@ -7,7 +7,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::pace::Pace;
@@ -30,13 +30,15 @@ pub(super) struct Writers {
     rules: Rules,
     every: Option<Duration>,
     count: Option<usize>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    length: Option<Duration>,
 }
 
 impl Writers {
     pub fn read(fields: &mut Fields<'_, '_>, is_beside: bool) -> Result<Option<Self>, Incomplete> {
         let Some(contract) = Contract::read(fields)? else {
             for key in [
-                "every", "count", "limit", "keeps", "once", "agrees", "recovers",
+                "every", "count", "for", "limit", "keeps", "once", "agrees", "recovers",
             ] {
                 if let Some(node) = fields.take(key) {
                     fields.wrong::<()>(key, node, "left out without `write` and `read`");
@@ -57,13 +59,15 @@ impl Writers {
                 "write `count: 10`",
             ));
         }
+        let length = fields.span("for");
         // Growing pauses would hide an outage.
         let steady = fields.take("max_outage").map(|_| SHORTEST_INTERVAL);
         Ok(Some(Self {
             contract,
             rules: Rules::read(fields),
             every: fields.span("every").or(steady),
-            count: count.or((!is_beside).then_some(DEFAULT_COUNT)),
+            count: count.or((!is_beside && length.is_none()).then_some(DEFAULT_COUNT)),
+            length,
         }))
     }
 
@@ -153,13 +157,16 @@ impl Writing<'_> {
         let mut remaining = self.writers.count.unwrap_or(usize::MAX);
         let mut pace = Pace::new(self.usual_time);
         let mut open = FuturesUnordered::new();
+        let began = Instant::now();
         while remaining > 0 || !open.is_empty() {
             tokio::select! {
                 biased;
                 () = self.end_of_input.cancelled() => break,
                 Some(is_acknowledged) = open.next() => pace.is_refused = !is_acknowledged?,
                 _ = ticks.tick(), if remaining > 0 && open.len() < MAX_OPEN_WRITES => {
-                    if self.is_due(&mut pace) {
+                    if self.writers.length.is_some_and(|length| began.elapsed() >= length) {
+                        remaining = 0;
+                    } else if self.is_due(&mut pace) {
                         remaining -= 1;
                         open.push(self.write_one());
                     }
