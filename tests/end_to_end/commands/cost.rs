@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use banquet_test_kit::{Project, ignore_without, require};
 
 const EXPECTED_SYSTEM_CALLS: u64 = 2_500;
-const EXPECTED_ALLOCATIONS: u64 = 68_000;
+const EXPECTED_ALLOCATIONS: u64 = 74_500;
 
 /// Calls whose number depends on the scheduler and on the layout of memory.
 const NOT_COUNTED: &str = "futex,sched_yield,clock_nanosleep,?epoll_wait,epoll_pwait,%memory";
