@@ -72,7 +72,7 @@ pub(in crate::explore) struct Prepared {
     /// Whether it begins with new machines.
     pub has_setup: bool,
     has_memory_volumes: bool,
-    /// What its steps may know from earlier runs.
+    /// The store in which sweeps share their recording. Only experiments of the search have it.
     pub memory: Option<Memory>,
 }
 

@@ -58,7 +58,7 @@ impl<'a> EvidenceService<'a> {
             .saturating_sub(micros(self.job.run.started.elapsed()))
     }
 
-    /// What earlier runs on this cluster have learnt, if they share it.
+    /// The store that the experiments of one search share. Other runs have none.
     pub fn memory(self) -> Option<&'a Memory> {
         self.job.run.control.memory.as_ref()
     }

@@ -29,7 +29,7 @@ pub(super) enum Strike {
     Overtaken,
 }
 
-/// What ends a hold before its time.
+/// The event that releases a held reply before the time limit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HoldEnd {
     /// The client gives up.
