@@ -1,6 +1,6 @@
 //! The scenarios of `--write` that need two conditions at once, each with a bug that no single fault shows every time.
 
-use super::explore_work::script;
+use super::explore_work::{APPEND_ONCE, script};
 use super::{ANCHORS, assert_nothing_is_left};
 use crate::support::{Project, Ran, require};
 
@@ -9,7 +9,6 @@ const SERVER: &str = "x-server: &server {<<: *base, init: true, command: httpd -
 const BANK: &str = "volumes: {data: }
 services:
   bank: {<<: *server, volumes: ['./www:/www:ro', 'data:/data']}";
-const CHARGE: &str = "grep -qsx $QUERY_STRING /data/ids || echo $QUERY_STRING >>/data/ids";
 
 /// `write` runs the script `order` of `entrance`, and `read` the script `list` of `bank`.
 fn project(services: &str, entrance: &str, order: &str) -> Project {
@@ -30,7 +29,7 @@ fn project(services: &str, entrance: &str, order: &str) -> Project {
             &format!("{ANCHORS}{SERVER}\n{BANK}\n{services}"),
         )
         .script("www/cgi-bin/order", &script(order))
-        .script("www/cgi-bin/charge", &script(CHARGE))
+        .script("www/cgi-bin/charge", &script(APPEND_ONCE))
         .script("www/cgi-bin/list", &script("cat /data/ids"))
 }
 
@@ -76,7 +75,7 @@ done >/dev/null 2>&1";
 #[test]
 #[ignore = "needs compose, curl"]
 fn torn_record_shows_at_the_next_start() {
-    let order = format!("printf '%0999d\\n' 0 >>/data/log && {{ {CHARGE}; }}");
+    let order = format!("printf '%0999d\\n' 0 >>/data/log && {{ {APPEND_ONCE}; }}");
     let start = "touch /data/log
 head -n -1 /data/log | grep -vx '0\\{999\\}' >/dev/null && echo the log is damaged && exit 1
 exec httpd -f -h /www";
@@ -93,7 +92,7 @@ exec httpd -f -h /www";
 #[test]
 #[ignore = "needs compose, curl"]
 fn data_that_does_not_fit_into_memory_is_not_covered() {
-    let project = project("", "bank", CHARGE).file(
+    let project = project("", "bank", APPEND_ONCE).file(
         "kitchen.local.yml",
         "explore: {prepare: 'curl -fsS {{peers.bank.ports.80}}/cgi-bin/seed'}",
     );

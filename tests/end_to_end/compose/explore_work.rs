@@ -14,7 +14,8 @@ services:
 const COMMANDS: &str = "write: 'curl -fsS -m 5 {{peers.shop.ports.80}}/cgi-bin/order?$KITCHEN_ID', \
                         read: 'curl -fsS -m 5 {{peers.bank.ports.80}}/cgi-bin/list'";
 const APPEND: &str = "echo $QUERY_STRING >>/data/ids";
-const APPEND_ONCE: &str = "grep -qsx $QUERY_STRING /data/ids || echo $QUERY_STRING >>/data/ids";
+pub(super) const APPEND_ONCE: &str =
+    "grep -qsx $QUERY_STRING /data/ids || echo $QUERY_STRING >>/data/ids";
 
 /// A CGI script that answers with an error if `command` fails.
 pub(super) fn script(command: &str) -> String {

@@ -1,7 +1,9 @@
 //! Shows that a killed sweep leaves nothing in the network stacks of its members.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use banquet_test_kit::serve::eventually;
 
 use super::{Project, require};
 
@@ -13,10 +15,14 @@ pub fn kill_thirty_sweeps(project: &Project, command: &str, members: &[u32]) {
     let list_taps = || members.iter().map(describe_taps).collect::<String>();
     for round in 0..30 {
         let running = project.start(command);
-        wait_until("the first rule", || list_taps().contains("banquet_tap"));
+        eventually("the first rule", || {
+            list_taps().contains("banquet_tap").then_some(())
+        });
         std::thread::sleep(Duration::from_millis(200) * round);
         running.signal("KILL").wait();
-        wait_until("the end of all taps", || list_taps().is_empty());
+        eventually("the end of all taps", || {
+            list_taps().is_empty().then_some(())
+        });
     }
     project.kitchen(command).succeeds();
 }
@@ -30,15 +36,4 @@ fn describe_taps(process: &u32) -> String {
         .output()
         .unwrap();
     String::from_utf8(output.stdout).unwrap()
-}
-
-fn wait_until(event: &str, has_happened: impl Fn() -> bool) {
-    let began = Instant::now();
-    while !has_happened() {
-        assert!(
-            began.elapsed() < Duration::from_secs(60),
-            "{event} did not come"
-        );
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }

@@ -10,7 +10,7 @@ use super::baseline::Baseline;
 use super::copies::Copies;
 use super::experiments::experiment::{Effect, Experiment};
 use super::experiments::schedule::Schedule;
-use super::experiments::script::{Phase, needs_memory_volumes};
+use super::experiments::script::Phase;
 use super::experiments::writer::Writer;
 use super::findings::confirmation::confirm;
 use super::findings::contract::rule_out_page;
@@ -24,7 +24,7 @@ use super::scenarios;
 use super::shared::{Shared, Update};
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
-use crate::run::memory::Memory;
+use crate::run::search_cache::SearchCache;
 use crate::timeline::work::ProblemKind;
 
 /// After so many experiments in a row without a result, more would be in vain.
@@ -46,7 +46,7 @@ pub(super) struct Explorer<'a> {
     copies: &'a Copies<'a>,
     topology: RefCell<Topology>,
     /// The messages of the work, which one sweep learns for the later ones.
-    memory: Memory,
+    search_cache: SearchCache,
     /// The experiments that a copy has begun.
     taken: RefCell<HashSet<String>>,
     /// Those that belong to other parts.
@@ -67,7 +67,7 @@ impl<'a> Explorer<'a> {
             register: Register::new(shared, baseline.writer, baseline.usual_lines),
             copies,
             topology: baseline.topology.into(),
-            memory: Memory::default(),
+            search_cache: SearchCache::default(),
             taken: RefCell::default(),
             foreign: HashSet::new(),
             repeated: RefCell::default(),
@@ -162,7 +162,7 @@ impl<'a> Explorer<'a> {
         if !lab.can_fill_volumes() && labs.iter().any(Lab::has_memory_volumes) {
             schedule
                 .open
-                .sort_by_cached_key(|experiment| self.fills_volumes(experiment));
+                .sort_by_key(|experiment| experiment.scenario.fills_volumes);
         }
         let has_first_tries = schedule.has_first_tries;
         let wait = if lab.works() {
@@ -207,12 +207,7 @@ impl<'a> Explorer<'a> {
     }
 
     fn starts_own_machines(&self, lab: &Lab<'_>, experiment: &Experiment) -> bool {
-        !self.copies.is_untried(lab) && self.fills_volumes(experiment)
-    }
-
-    fn fills_volumes(&self, experiment: &Experiment) -> bool {
-        experiment.scenario.needs_work()
-            && needs_memory_volumes(&self.writer.experiment(experiment))
+        !self.copies.is_untried(lab) && experiment.scenario.fills_volumes
     }
 
     async fn try_experiment(&self, lab: &Lab<'_>, experiment: &Experiment) -> Result<(), Failure> {
@@ -225,7 +220,7 @@ impl<'a> Explorer<'a> {
                 return Ok(());
             }
         };
-        test.memory = Some(self.memory.clone());
+        test.search_cache = Some(self.search_cache.clone());
         let has_setup = test.has_setup;
         let seen = lab.run(&name, test).await?;
         if let Some(failure) = seen
@@ -310,7 +305,7 @@ impl<'a> Explorer<'a> {
         self.shared
             .note(format!("No volume is filled, because {}", failure.message));
         for experiment in self.schedule().open.iter().chain([failed]) {
-            if self.fills_volumes(experiment) {
+            if experiment.scenario.fills_volumes {
                 self.add_unsupported(experiment.name(), &failure);
             }
         }
@@ -326,7 +321,7 @@ impl<'a> Explorer<'a> {
         );
         let mut results = self.shared.results.borrow_mut();
         if let Some(sweep) = sweep {
-            results.add_sweep(&experiment.name(), sweep);
+            results.add_request(sweep);
         }
         let gaps = &mut results.not_covered;
         gaps.messages.insert(experiment.name(), vec![reason.into()]);

@@ -261,10 +261,15 @@ impl Exploration {
         Ok(Some(serde_json::from_slice(&json)?))
     }
 
-    pub(super) fn add_sweep(&mut self, experiment: &str, sweep: &Sweep) {
+    /// The report draws the request as the first sweep has seen it.
+    pub(super) fn add_request(&mut self, sweep: &Sweep) {
         if self.request.is_empty() {
             self.request.clone_from(&sweep.messages);
         }
+    }
+
+    pub(super) fn add_sweep(&mut self, experiment: &str, sweep: &Sweep) {
+        self.add_request(sweep);
         let mut gaps = sweep.gaps.clone();
         gaps.extend(sweep.describe_outlasted());
         if !gaps.is_empty() {

@@ -6,8 +6,8 @@ use banquet_macros::async_trait;
 use banquet_sdk::Output;
 use banquet_sdk::names::RunId;
 
-use super::memory::Memory;
 use super::mutation::MutatedRun;
+use super::search_cache::SearchCache;
 use crate::event::{Decision, Shard};
 
 /// For [`Session::start_controlled`](crate::Session::start_controlled).
@@ -32,7 +32,7 @@ pub struct Control {
     /// Whether the host ports of services lead to the cluster only for the commands of this run.
     pub(crate) has_private_ports: bool,
     /// Set for an experiment of a search. All other runs, reproducers too, learn for themselves.
-    pub(crate) memory: Option<Memory>,
+    pub(crate) search_cache: Option<SearchCache>,
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 

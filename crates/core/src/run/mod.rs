@@ -11,7 +11,6 @@ mod events;
 mod fault;
 mod kitchen;
 mod members;
-pub(crate) mod memory;
 mod monitor;
 mod mutation;
 mod mutex;
@@ -19,6 +18,7 @@ mod observers;
 mod releases;
 mod requests;
 mod reuse;
+pub(crate) mod search_cache;
 mod services;
 
 pub use crate::compat::asker_main;

@@ -27,8 +27,8 @@ pub(crate) use crate::run::api::handles::{FaultTarget, Machine, StepContext};
 pub(crate) use crate::run::api::power::ShutdownOptions;
 pub(crate) use crate::run::api::traits::{BlockContext, EncodeFault, Execute, ExecuteBlock, Fault};
 pub(crate) use crate::run::api::{
-    CrashService, Enough, EvidenceService, FileFacts, LedgerEntry, LinkEffect, Member, Memory,
-    PeerSet, ReportService, RunNode, Runner, Scope, TESTS_NAME, clock, concurrent, dialer,
+    CrashService, Enough, EvidenceService, FileFacts, LedgerEntry, LinkEffect, Member, PeerSet,
+    ReportService, RunNode, Runner, Scope, SearchCache, TESTS_NAME, clock, concurrent, dialer,
     first_failure, locked, probe, sleep,
 };
 pub(crate) use crate::state::{Impact, Site};

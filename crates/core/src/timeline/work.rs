@@ -146,6 +146,14 @@ impl Problem {
         }
     }
 
+    /// `read` is the name of the command, and `length` the number of its lines, in words.
+    pub fn stalled_read(read: &str, length: &str) -> Self {
+        let summary = format!(
+            "{read} stays at {length} and lacks new ids, even without a fault, so it probably returns only a page"
+        );
+        Self::new(ProblemKind::Paged, summary)
+    }
+
     /// A hint for the case that the commands or limits are wrong, and not the cluster.
     pub fn advice(&self) -> &'static str {
         match self.kind {

@@ -159,6 +159,7 @@ impl Scenario {
         is_exact: false,
         needs_unsaved_data: false,
         is_distinct: false,
+        fills_volumes: false,
         writers: Writers::Throughout,
         advice: None,
     };

@@ -67,10 +67,7 @@ pub(in crate::explore) async fn rule_out_page(
 }
 
 pub(in crate::explore) fn refuse_page(lines: usize) -> Failure {
-    let length = count_of(lines, "line");
-    let summary =
-        format!("`read` stays at {length} and lacks new ids, so it probably returns only a page");
-    refuse_commands(&Problem::new(ProblemKind::Paged, summary))
+    refuse_commands(&Problem::stalled_read("`read`", &count_of(lines, "line")))
 }
 
 /// Its position, and its lines.

@@ -20,7 +20,7 @@ use crate::explore::experiments::writer::Writer;
 use crate::explore::shared::Shared;
 use crate::explore::stack::plan_only_cluster;
 use crate::plan::{Command, Item, Plan};
-use crate::run::memory::Memory;
+use crate::run::search_cache::SearchCache;
 use crate::run::{self, RunHandle};
 
 /// The names of the first runs, whose warnings are shown.
@@ -73,7 +73,7 @@ pub(in crate::explore) struct Prepared {
     pub has_setup: bool,
     has_memory_volumes: bool,
     /// The store in which sweeps share their recording. Only experiments of the search have it.
-    pub memory: Option<Memory>,
+    pub search_cache: Option<SearchCache>,
 }
 
 /// The content of the reminders during a long run.
@@ -162,7 +162,7 @@ impl<'a> Lab<'a> {
             trace,
             has_setup,
             has_memory_volumes: layout.has_memory_volumes,
-            memory: None,
+            search_cache: None,
         })
     }
 
@@ -247,7 +247,7 @@ impl<'a> Lab<'a> {
             trace: Trace::default(),
             has_setup: false,
             has_memory_volumes: false,
-            memory: None,
+            search_cache: None,
         };
         let seen = self.execute("cleanup", test, &options.stop.now).await;
         let interruption = options.stop.now.is_cancelled().then(Failure::interrupted);
@@ -265,7 +265,7 @@ impl<'a> Lab<'a> {
             session,
             mut plan,
             trace,
-            memory,
+            search_cache,
             ..
         } = test;
         if self.number > 0 {
@@ -283,7 +283,7 @@ impl<'a> Lab<'a> {
         let mut control = shared.options.control.clone();
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
         control.has_private_ports = shared.has_private_ports.get();
-        control.memory = memory;
+        control.search_cache = search_cache;
         let options = run::Options {
             seed: shared.stack.settings.seed(),
             ..run::Options::default()

@@ -26,6 +26,7 @@ pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
     worth: 3.0,
     // Work piles up meanwhile, and that alone may be the cause.
     milder: |cast| vec![BACKLOG.on(&cast.target)],
+    fills_volumes: true,
     writers: Writers::Burst(Duration::from_secs(24)),
     ..Scenario::BASE
 };

@@ -7,10 +7,10 @@ use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::stalled::find_expired_limit;
-use crate::run::memory::Memory;
 use crate::run::observers::clock::{Clock, micros};
 use crate::run::observers::observe::observe;
 use crate::run::observers::stalls::Stalls;
+use crate::run::search_cache::SearchCache;
 use crate::timeline::{Observed, Period};
 use crate::verdict::rules::statistics::Begun;
 use crate::verdict::rules::trouble::Circumstances;
@@ -58,9 +58,9 @@ impl<'a> EvidenceService<'a> {
             .saturating_sub(micros(self.job.run.started.elapsed()))
     }
 
-    /// The store that the experiments of one search share. Other runs have none.
-    pub fn memory(self) -> Option<&'a Memory> {
-        self.job.run.control.memory.as_ref()
+    /// Only the experiments of a search have one.
+    pub fn search_cache(self) -> Option<&'a SearchCache> {
+        self.job.run.control.search_cache.as_ref()
     }
 
     pub fn stalls(self) -> &'a Stalls {
@@ -137,6 +137,11 @@ impl<'a> EvidenceService<'a> {
     /// The names of the faults that were in force at `moment`.
     pub fn faults_at(self, moment: u64) -> Vec<String> {
         self.job.ledger.at(moment)
+    }
+
+    pub fn has_full_volume(self) -> bool {
+        let faults = self.job.ledger.broken();
+        faults.iter().any(|entry| entry.fault.fills_volumes())
     }
 
     /// The time and the text of the last step by which a store could have lost data.

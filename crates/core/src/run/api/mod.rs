@@ -33,6 +33,6 @@ pub(crate) use super::fault::link_effect::{LinkEffect, PeerSet};
 pub(crate) use super::members::dialer;
 pub(crate) use super::members::member::Member;
 pub(crate) use super::members::runner::Runner;
-pub(crate) use super::memory::Memory;
 pub(crate) use super::mutex::locked;
 pub(crate) use super::observers::{clock, probe};
+pub(crate) use super::search_cache::SearchCache;

@@ -112,6 +112,10 @@ pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
         }
     }
 
+    fn fills_volumes(&self) -> bool {
+        false
+    }
+
     /// For a fault of links: its part in the rules of its members.
     fn link_effect(&self) -> Option<LinkEffect> {
         None

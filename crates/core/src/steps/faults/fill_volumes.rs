@@ -51,6 +51,10 @@ impl Fault for FillVolumes {
     fn harm(&self) -> Harm {
         Harm::Starves
     }
+
+    fn fills_volumes(&self) -> bool {
+        true
+    }
 }
 
 async fn set_full(target: &FaultTarget<'_>, is_full: bool) -> Result<(), Failure> {
@@ -67,10 +71,9 @@ async fn set_full(target: &FaultTarget<'_>, is_full: bool) -> Result<(), Failure
 /// Warns if the files may have had room for all `pieces` of work that have met this fault.
 pub(crate) fn warn_of_few_writes(cx: StepContext<'_>, pieces: &[Entry]) {
     let word = FillVolumes::FORM.word;
-    let is_own = |fault: &String| fault.trim_start_matches('`').starts_with(word);
     let met: Vec<&Entry> = pieces
         .iter()
-        .filter(|piece| piece.faults.iter().any(is_own))
+        .filter(|piece| piece.has_met_full_volume)
         .collect();
     let has_failed = met.iter().any(|piece| !piece.is_acknowledged);
     if met.is_empty() || has_failed || met.len() >= WRITES_OF_BLOCK {

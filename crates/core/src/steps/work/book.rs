@@ -14,6 +14,7 @@ pub(crate) struct Entry {
     pub error: Option<String>,
     /// The faults that were in force at the end of its write.
     pub faults: Vec<String>,
+    pub has_met_full_volume: bool,
     /// The client and the server, if a sweep has struck its message at a certain replica.
     pub struck_between: Option<(String, String)>,
     /// How often each read shows it. Empty before the first read.

@@ -92,6 +92,7 @@ impl<'a> Client<'a> {
         let faults = evidence.faults_at(evidence.clock().now());
         let entry = &mut self.book().entries[piece];
         entry.faults = faults;
+        entry.has_met_full_volume = evidence.has_full_volume();
         match end {
             RunEnd::Succeeded(_) => entry.is_acknowledged = true,
             RunEnd::Failed(error) => entry.error = Some(error),
@@ -302,12 +303,7 @@ impl<'a> Client<'a> {
             (WorkError::Problem(problem), Some(source))
                 if problem.kind == ProblemKind::Unavailable && self.is_undisturbed() =>
             {
-                let summary = format!(
-                    "{} stays at {} and lacks new ids, even without a fault, so it probably returns only a page",
-                    source.name,
-                    count_of(source.lines, "line")
-                );
-                Problem::new(ProblemKind::Paged, summary).into()
+                Problem::stalled_read(&source.name, &count_of(source.lines, "line")).into()
             }
             (error, _) => error,
         }

@@ -224,8 +224,8 @@ impl SweepStep {
         network: &mut Network<'a>,
         report: &mut Sweep,
     ) -> Result<(), WorkError> {
-        let memory = cx.evidence().memory();
-        let recording = recall_or_record(memory, client, network, self.program.rules).await?;
+        let cache = cx.evidence().search_cache();
+        let recording = recall_or_record(cache, client, network, self.program.rules).await?;
         let trials = Trials {
             cx,
             client,
@@ -238,8 +238,8 @@ impl SweepStep {
         };
         let result = trials.run().await;
         // The messages may have changed since the recording.
-        if let Some(memory) = memory.filter(|_| !report.gaps.is_empty()) {
-            memory.forget();
+        if let Some(cache) = cache.filter(|_| !report.gaps.is_empty()) {
+            cache.forget();
         }
         result
     }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, timeout_at};
 use super::naming::{Idle, Link, Named, Namer, Sighting};
 use super::network::Network;
 use super::points::{CLEAN_RUNS, Learnt, learn};
-use crate::step::Memory;
+use crate::step::SearchCache;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
 use crate::steps::work::error::WorkError;
@@ -53,15 +53,15 @@ struct Recorder<'r, 'a> {
     lag: Duration,
 }
 
-/// Opens the taps. Takes the recording from `memory` if that has stable messages on the chosen links.
+/// Opens the taps. Takes the recording from `cache` if that has stable messages on the chosen links.
 pub(super) async fn recall_or_record<'a>(
-    memory: Option<&Memory>,
+    cache: Option<&SearchCache>,
     client: &Client<'a>,
     network: &mut Network<'a>,
     rules: Rules,
 ) -> Result<Arc<Recording>, WorkError> {
     let lag = client.begin(rules).await?.lag.min(LONGEST_FIRST_LAG);
-    if let Some(known) = memory.and_then(Memory::recall::<Recording>)
+    if let Some(known) = cache.and_then(SearchCache::recall::<Recording>)
         && let Some(services) = known.list_sides(network)
     {
         network.keep_taps_of(&services);
@@ -70,8 +70,8 @@ pub(super) async fn recall_or_record<'a>(
     }
     network.open().await?;
     let recording = Arc::new(record(client, network, rules, lag).await?);
-    if let Some(memory) = memory {
-        memory.store(recording.clone());
+    if let Some(cache) = cache {
+        cache.store(recording.clone());
     }
     Ok(recording)
 }

@@ -5,11 +5,11 @@ use std::sync::{Arc, Mutex};
 
 use super::mutex::locked;
 
-/// It holds one value. Its clones share that.
+/// It holds one value, which its clones share. The value has any type, because the engine must not depend on steps.
 #[derive(Clone, Default)]
-pub(crate) struct Memory(Arc<Mutex<Option<Arc<dyn Any + Send + Sync>>>>);
+pub(crate) struct SearchCache(Arc<Mutex<Option<Arc<dyn Any + Send + Sync>>>>);
 
-impl Memory {
+impl SearchCache {
     pub fn recall<T: Any + Send + Sync>(&self) -> Option<Arc<T>> {
         locked(&self.0).clone()?.downcast().ok()
     }
