@@ -22,13 +22,11 @@ pub(in crate::explore) enum Hazard {
     Own(&'static str),
     /// A bug of its clients, so it is unlikely if the target has none.
     OfClients(&'static str),
-    /// A bug of the target that loses its data, so it is most likely in a store.
-    OfData(&'static str),
 }
 
 impl Hazard {
     pub fn name(self) -> &'static str {
-        let (Self::Own(name) | Self::OfClients(name) | Self::OfData(name)) = self;
+        let (Self::Own(name) | Self::OfClients(name)) = self;
         name
     }
 }
@@ -131,6 +129,8 @@ pub(in crate::explore) struct Scenario {
     /// Whether clients can fail under it for another reason than under its milder forms, with the same
     /// symptom. Their findings then keep separate reproducers.
     pub is_distinct: bool,
+    /// Whether its steps fill volumes, which needs machines that have them in memory.
+    pub fills_volumes: bool,
     pub writers: Writers,
     /// The hint of a finding of lost work, if the scenario suggests its cause.
     pub advice: Option<&'static str>,

@@ -21,8 +21,6 @@ const VARIED: f64 = 0.5;
 const SPARE: f64 = 0.02;
 const UNLIKELY: f64 = 0.05;
 const ONE_REPLICA: f64 = 0.7;
-/// A store may be slow to start, but lost data is worth the time.
-const HOLDS_DATA: f64 = 3.0;
 
 /// A hazard in one form. It is tried on a place: a service, its replicas, or a link.
 type Feature = (&'static str, Form);
@@ -263,7 +261,6 @@ fn likelihood(hazard: Hazard, target: &Target) -> f64 {
         // The check probably does not need it.
         _ if !is_in_use => 4.0 * UNLIKELY,
         _ if target.extent == Extent::Replica => ONE_REPLICA,
-        Hazard::OfData(_) if target.is_store => HOLDS_DATA,
         _ => 1.0,
     }
 }

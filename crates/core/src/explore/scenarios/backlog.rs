@@ -24,7 +24,8 @@ pub(in crate::explore) static BACKLOG: Scenario = Scenario {
     cost: Duration::from_secs(15),
     hazards: &[Hazard::Own("backlog")],
     // It also shows leaks, because a client that needs the service gets hundreds of errors.
-    worth: 9.0,
+    worth: 11.0,
+    chance: |request, cast| request.rate_backlog(cast),
     forms: &[Form::Long],
     milder: |cast| vec![RESTART.on(&cast.target)],
     writers: Writers::Burst(Duration::from_secs(40)),

@@ -40,7 +40,7 @@ pub(in crate::explore) static RESTART_ON_FULL_VOLUME: Scenario = Scenario {
     length: FULL_TIME.saturating_mul(2),
     cost: Duration::from_secs(20),
     hazards: &[Hazard::Own("torn file")],
-    worth: 13.0,
+    worth: 16.0,
     milder: |cast| vec![FULL_VOLUME.on(&cast.target), RESTART.on(&cast.target)],
     writers: Writers::Burst(Duration::from_secs(48)),
     ..FULL_VOLUME

@@ -15,7 +15,9 @@ pub(in crate::explore) static RECREATE: Scenario = Scenario {
     },
     steps: |cast, _| Script::new([Step::Recreate(cast.target.in_step())], []),
     effect: Effect::Replaces,
-    hazards: &[Hazard::OfData("data outside of a volume")],
+    hazards: &[Hazard::Own("data outside of a volume")],
+    // Each deployment does it. A store may lose its data, and an application may forget that it has migrated.
+    worth: 3.0,
     spare_forms: &[Form::Busy],
     milder: |cast| vec![RESTART.on(&cast.target)],
     ..Scenario::BASE
