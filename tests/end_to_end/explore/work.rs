@@ -115,6 +115,10 @@ fn commands_that_break_their_contract_are_not_taken_for_lost_work() {
         ("write: ./missing, read: cat ids", "`write` could not run"),
         ("write: ./add, read: exit 4", "`read` fails: exit code 4"),
         (
+            "write: ./add, read: 'printf \"no option -T\\nsee --help\\n\" >&2; exit 2'",
+            "`read` fails: no option -T … see --help",
+        ),
+        (
             "write: ./add, read: sed s/^/id=/ ids",
             "only among other text: id=",
         ),

@@ -166,7 +166,7 @@ impl Problem {
                 "If acknowledged ids do not appear, either a worker has stopped, or a `read` prints only its first page. If the cluster needs more time, raise `recovers`."
             }
             ProblemKind::Unusable => {
-                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. `read` must print the id of each effect, alone on a line, and not only a page of them."
+                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. In a shell, put single quotes around a `--write` that names this variable. `read` must print the id of each effect, alone on a line, and not only a page of them."
             }
             ProblemKind::Paged => {
                 "Let it print all ids: follow the pages, raise their size, or ask the database."

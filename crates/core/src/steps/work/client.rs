@@ -140,10 +140,7 @@ impl<'a> Client<'a> {
             listing.mixed_line = listing.mixed_line.map(|line| self.quote(&line));
             return Ok(RunEnd::Succeeded(listing));
         }
-        let said = [listing.last_error, listing.last_output]
-            .into_iter()
-            .find(|line| !line.is_empty());
-        let error = said.map_or(format!("exit code {code}"), |line| self.quote(&line));
+        let error = self.explain_exit(code, &listing);
         if matches!(code, 126 | 127) && self.book().entries.len() == 1 && self.is_undisturbed() {
             return Err(Problem::new(
                 ProblemKind::Unusable,
@@ -152,6 +149,18 @@ impl<'a> Client<'a> {
             .into());
         }
         Ok(RunEnd::Failed(error))
+    }
+
+    fn explain_exit(&self, code: i32, listing: &Listing) -> String {
+        // The command itself is probably wrong then, and a usage error ends with a line that says nothing.
+        if listing.first_error != listing.last_error && self.is_undisturbed() {
+            let first = self.quote(&listing.first_error);
+            return format!("{first} … {}", self.quote(&listing.last_error));
+        }
+        let said = [&listing.last_error, &listing.last_output]
+            .into_iter()
+            .find(|line| !line.is_empty());
+        said.map_or(format!("exit code {code}"), |line| self.quote(line))
     }
 
     fn quote(&self, line: &str) -> String {
@@ -262,9 +271,14 @@ impl<'a> Client<'a> {
             ProblemKind::HalfDone,
         ];
         let count = kinds.map(|kind| book.list_damaged(kind, rules).len());
+        let limit = settlement.time_left.map(|left| {
+            let seconds = Duration::from_secs(left.as_secs() + 1);
+            format!(", for at most {} unless there is progress", time(seconds))
+        });
         format!(
-            "waiting for the repair of {}",
-            count_of(count.iter().sum(), "write")
+            "waiting for the repair of {}{}",
+            count_of(count.iter().sum(), "write"),
+            limit.unwrap_or_default()
         )
     }
 

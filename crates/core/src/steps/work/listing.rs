@@ -47,6 +47,7 @@ pub(super) struct Listing {
     /// A line that has an id among other text. It could be a log, so it does not count.
     pub mixed_line: Option<String>,
     pub last_output: String,
+    pub first_error: String,
     pub last_error: String,
 }
 
@@ -82,7 +83,12 @@ impl Collector {
                 listing.lines += 1;
                 listing.last_output = line.text;
             }
-            Stream::Err => listing.last_error = line.text,
+            Stream::Err => {
+                if listing.first_error.is_empty() {
+                    listing.first_error.clone_from(&line.text);
+                }
+                listing.last_error = line.text;
+            }
             Stream::Note | Stream::Debug => {}
         }
     }

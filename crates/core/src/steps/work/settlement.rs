@@ -39,6 +39,8 @@ pub(super) struct Settlement {
     doubled_since: Option<Duration>,
     /// When the first new piece was done.
     pub flows_since: Option<Duration>,
+    /// The time from the last decision until the first rule fails, if that decision has waited for a repair.
+    pub time_left: Option<Duration>,
 }
 
 impl Settlement {
@@ -53,11 +55,13 @@ impl Settlement {
             lagging_since: None,
             doubled_since: None,
             flows_since: None,
+            time_left: None,
         }
     }
 
     /// Call it after each read, with the time at which that began.
     pub fn decide(&mut self, book: &Book, now: Duration) -> Next {
+        self.time_left = None;
         let (older, new) = book.entries.split_at(self.first_new_piece);
         let complete = older.iter().filter(|entry| entry.is_complete()).count()
             + new.iter().filter(|entry| entry.is_done()).count();
@@ -156,9 +160,11 @@ impl Settlement {
                 ProblemKind::Doubled => *self.doubled_since.insert(doubled_since),
                 _ => self.progress_at,
             };
-            if Some(now - since) >= limit {
+            let left = limit.unwrap_or_default().saturating_sub(now - since);
+            if left.is_zero() {
                 return Next::Failed(book.describe_damage(kind, &pieces));
             }
+            self.time_left = Some(self.time_left.map_or(left, |other| other.min(left)));
             next = Next::Read;
         }
         next
@@ -203,11 +209,16 @@ mod tests {
                 ..Listing::default()
             });
             book.add_listings(listings.into());
+            let announced = settlement.time_left;
             match settlement.decide(&book, Duration::from_secs(second)) {
                 Next::Write => write(&mut book, true),
                 Next::Read => {}
                 Next::Done => return (second, "Done".into()),
-                Next::Failed(problem) => return (second, format!("{:?}", problem.kind)),
+                Next::Failed(problem) => {
+                    let is_damage = !problem.pieces.is_empty() && !acknowledged.is_empty();
+                    assert_eq!(announced, is_damage.then_some(Duration::from_secs(1)));
+                    return (second, format!("{:?}", problem.kind));
+                }
             }
         }
         panic!("it never ends");
