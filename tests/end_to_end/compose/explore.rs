@@ -129,6 +129,34 @@ fn own_kitchen_file_gets_private_mounts_and_host_ports() {
     assert!(!project.has("www/seeded"));
 }
 
+/// `db` keeps its socket when `app` dies without a sign. The engine gives the lowest free address to the container that starts.
+#[test]
+#[ignore = "needs compose"]
+fn heir_of_an_address_does_not_inherit_its_links() {
+    require("compose");
+    let services = format!("{ANCHORS}services:
+  db: {{<<: *base, init: true, command: nc -ll -p 80 -e cat, healthcheck: {{test: netstat -tln | grep :80, interval: 300ms}}}}
+  app: {{<<: *base, init: true, command: sh -c 'sleep 3600 | nc db 80', cap_add: [NET_ADMIN],
+    depends_on: {{db: {{condition: service_healthy}}}}}}
+  heir: {{<<: *idle, init: true, depends_on: [app]}}");
+    let swap_addresses = "#!/bin/sh -e
+address=$($COMPOSE exec -T app hostname -i)
+until $COMPOSE exec -T db netstat -tn | grep \"$address:\"; do sleep 0.2; done
+$COMPOSE exec -T app ip link set eth0 down
+$COMPOSE kill app heir
+$COMPOSE start heir
+test \"$($COMPOSE exec -T heir hostname -i)\" = \"$address\"
+";
+    Project::new()
+        .env("COMPOSE", &compose_command().unwrap().join(" "))
+        .file("compose.yaml", &services)
+        .script("swap", swap_addresses)
+        .kitchen("explore --prepare ./swap --budget 1s")
+        .succeeds()
+        .prints("app: entrance; uses db")
+        .prints("heir: entrance\n");
+}
+
 #[test]
 #[ignore = "needs compose"]
 fn direct_health_check_does_not_wait_for_the_interval() {

@@ -105,6 +105,7 @@ async fn sample(job: &Job<'_>, depth: Depth) {
     for (member, reading) in &readings {
         count_traffic(job, tracks, member, reading);
     }
+    tracks.traffic.add_earlier_connections();
     for (from, to) in tracks.traffic.new_pairs.drain(..) {
         job.record(&[], Observed::Connected { from, to });
     }

@@ -53,11 +53,20 @@ pub(super) struct Refusal {
     pub last_at: u64,
 }
 
+/// A connection between two members that was open before `witness` had counters.
+struct EarlierConnection {
+    witness: String,
+    peer: String,
+    flow: Flow,
+}
+
 #[derive(Default)]
 pub(super) struct TrafficTrack {
     /// The member that last had each address.
     owners: HashMap<IpAddr, String>,
     last_readings: HashMap<String, Traffic>,
+    /// These wait for the readings of their peers.
+    earlier_connections: Vec<EarlierConnection>,
     /// The ports besides the usual one that a fault has named for name servers.
     pub name_server_ports: HashSet<u16>,
     /// The clients and servers among the members that the timeline does not have yet.
@@ -152,6 +161,17 @@ impl TrafficTrack {
             let Some((client, server)) = self.find_roles(member, flow) else {
                 continue;
             };
+            if counts.attempts == 0
+                && let Some(peer) = self.find_owner(flow.remote)
+                && peer != member
+            {
+                self.earlier_connections.push(EarlierConnection {
+                    witness: member.into(),
+                    peer: peer.into(),
+                    flow: *flow,
+                });
+                continue;
+            }
             let count = self.count_port(&client, &server, flow.protocol, Some(flow.port));
             count.attempts.add(flow.is_outgoing, attempts);
             if counts.refused > before.refused {
@@ -163,6 +183,37 @@ impl TrafficTrack {
                     .add(flow.is_outgoing, counts.refused - before.refused);
                 count.refused_at = now;
             }
+        }
+    }
+
+    /// Adds the connections from before the counters, once all members have been read.
+    ///
+    /// A socket can outlive its peer, whose address then goes to another member. That member does not know the connection.
+    pub fn add_earlier_connections(&mut self) {
+        for connection in std::mem::take(&mut self.earlier_connections) {
+            let flow = &connection.flow;
+            if self.may_know(&connection.peer, &connection.witness)
+                && let Some((client, server)) = self.find_roles(&connection.witness, flow)
+            {
+                self.count_port(&client, &server, flow.protocol, Some(flow.port));
+            }
+        }
+    }
+
+    /// Whether `member` has a flow with `other`, or its flows are not all known.
+    fn may_know(&self, member: &str, other: &str) -> bool {
+        self.last_readings.get(member).is_none_or(|traffic| {
+            let mut flows = traffic.flows.keys();
+            traffic.is_truncated || flows.any(|flow| self.find_owner(flow.remote) == Some(other))
+        })
+    }
+
+    fn find_owner(&self, remote: Endpoint) -> Option<&str> {
+        match remote {
+            Endpoint::Address(address) => {
+                self.owners.get(&address.to_canonical()).map(String::as_str)
+            }
+            _ => None,
         }
     }
 
@@ -413,6 +464,60 @@ mod tests {
         track.add_reading("db", attempts(8, true, [443]), 1);
         let pairs = Vec::from_iter(track.list_flows().into_iter().map(|it| (it.from, it.to)));
         assert_eq!(pairs, [(None, Some("web".into()))]);
+    }
+
+    fn open_connection(host: u8, is_outgoing: bool) -> Traffic {
+        let flow = Flow {
+            remote: Endpoint::Address(address(host)),
+            is_outgoing,
+            protocol: Protocol::Tcp,
+            port: 5432,
+        };
+        let mut traffic = Traffic::default();
+        traffic.flows.entry(flow).or_default();
+        traffic
+    }
+
+    fn list_pairs(readings: Vec<(&str, Traffic)>) -> Vec<(String, String)> {
+        let mut track = track();
+        for (member, traffic) in readings {
+            track.add_reading(member, traffic, 1);
+        }
+        track.add_earlier_connections();
+        assert_eq!(track.list_flows().len(), track.new_pairs.len());
+        track.new_pairs
+    }
+
+    #[test]
+    fn earlier_connection_counts_if_both_sides_know_it() {
+        let pairs = list_pairs(vec![
+            ("web", open_connection(2, true)),
+            ("db", open_connection(1, false)),
+        ]);
+        assert_eq!(pairs, [("web".into(), "db".into())]);
+    }
+
+    #[test]
+    fn earlier_connection_counts_if_its_other_side_is_not_fully_measured() {
+        let mut truncated = Traffic::default();
+        truncated.is_truncated = true;
+        for readings in [
+            vec![("db", open_connection(1, false))],
+            vec![("db", open_connection(1, false)), ("web", truncated)],
+        ] {
+            assert_eq!(list_pairs(readings), [("web".into(), "db".into())]);
+        }
+    }
+
+    #[test]
+    fn socket_of_a_former_owner_of_the_address_is_no_link() {
+        for (witness, traffic, peer) in [
+            ("db", open_connection(1, false), "web"),
+            ("web", open_connection(2, true), "db"),
+        ] {
+            let pairs = list_pairs(vec![(witness, traffic), (peer, Traffic::default())]);
+            assert_eq!(pairs, []);
+        }
     }
 
     #[test]
