@@ -231,8 +231,8 @@ impl TrafficTrack {
     fn identify(&self, member: &str, remote: Endpoint, is_client: bool) -> Option<Node> {
         match remote {
             _ if is_loopback(remote) => Some(Some(member.into())),
-            Endpoint::Address(address) => match self.owners.get(&address.to_canonical()) {
-                Some(owner) => Some(Some(owner.clone())),
+            Endpoint::Address(_) => match self.find_owner(remote) {
+                Some(owner) => Some(Some(owner.into())),
                 None => is_client.then_some(None),
             },
             _ => Some(None),
