@@ -11,9 +11,9 @@ kitchen:
   step_timeout: 1h          # of a step without `timeout`; default: no limit
   destroy_timeout: 15m      # of a driver that destroys a machine; default: 15m
 
-# compose: compose.yaml     # its services are suites: docs/compose.md. Or, also on a platform:
+# compose: compose.yaml     # its services are suites: docs/reference/compose.md. Or, also on a platform:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
-# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct, volumes: memory}   # docs/compose-copy.md
+# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct, volumes: memory}   # docs/reference/compose-copy.md
 
 driver:
   name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, terraform, kubernetes, proxy, exec, dummy
@@ -75,7 +75,7 @@ lifecycle:
   post_destroy: []
   finally_converge: echo whatever happened   # also finally_create, _setup, _verify, _destroy
 
-# --- What is written of runs, beside their record in .kitchen/runs: docs/record.md.
+# --- What is written of runs, beside their record in .kitchen/runs: docs/reference/record.md.
 report:
   junit: build/junit.xml    # after each run; --junit says otherwise
   html: build/report.html   # one file that needs nothing else; --html says otherwise
@@ -86,14 +86,14 @@ report:
   logs_mb: 2000             # of the full, compressed log files of a run; the oldest go first
 
 # --- Keys and variables whose values are never shown, beside those whose names say so (password,
-# API_TOKEN, DB_PASS, …): docs/security.md.
+# API_TOKEN, DB_PASS, …): docs/reference/security.md.
 secrets: [LICENCE, HOUSE_NUMBER]
 
-# --- Settings of `kitchen explore`: docs/explore.md.
+# --- Settings of `kitchen explore`: docs/reference/explore.md.
 explore:
   prepare: ./seed           # once on new machines
   check: ./smoke            # or url: http://localhost:8080/; default: the verify steps
-  # write: ./order          # these two find lost and doubled work: docs/work.md
+  # write: ./order          # these two find lost and doubled work: docs/reference/work.md
   # read: [./list-charges, ./list-parcels]
   # from: client            # the member that runs these commands
   check_timeout: 60s
@@ -105,7 +105,7 @@ explore:
   start_timeout: 5m
   damage_after: 2m
   # only: [db]
-  # upgrade_from: v1.4.0    # tests the upgrade from this release: docs/releases.md
+  # upgrade_from: v1.4.0    # tests the upgrade from this release: docs/reference/releases.md
   # upgrade_command: ./deploy
   # entrance: [lb]          # these two are measured by default
   # replicas: {web: [blue, green]}
@@ -115,7 +115,7 @@ explore:
 # based_on: {file: kitchen.yml, multisuite: shop, platform: debian-12, setup: [converge db], steps: [reboot db]}
 # reproducer_format: 1
 
-# --- Your own faults: docs/faults.md.
+# --- Your own faults: docs/reference/faults.md.
 faults:
   read_only:
     set: mount -o remount,ro /data
@@ -125,7 +125,7 @@ faults:
     local: false            # true: on the workstation
     timeout: 60s
 
-# --- What is kept for the next run: docs/loop.md.
+# --- What is kept for the next run: docs/guides/loop.md.
 reuse: false                # true, or {for: 8h}: as if `--reuse` were given
 snapshots: {keep: 3, for: 7d, bytes: 10GB}  # limits for each cluster
 
@@ -181,7 +181,7 @@ platforms:
 #     box: bento/ubuntu-22.04     # default: from the platform's name
 #     customize: {memory: 1024, cpus: 2}
 
-# - name: windows-2022      # docs/windows.md; kitchen help winrm
+# - name: windows-2022      # docs/reference/windows.md; kitchen help winrm
 #   transport: {name: winrm, username: Administrator, elevated: true}
 #   verifier: pester
 
@@ -256,7 +256,7 @@ suites:
     pillars: {top.sls: {base: {"*": [web]}}, web.sls: {port: 8080}}
     grains: {role: web}
 
-# --- A multisuite on a platform is a cluster: docs/multisuites.md. `supersuites` is the same key.
+# --- A multisuite on a platform is a cluster: docs/reference/multisuites.md. `supersuites` is the same key.
 multisuites:
 - name: app
   suites: [db, web1, web2]  # the members; default: the suites that the steps name
@@ -311,9 +311,9 @@ multisuites:
   - snapshot installed      # the disks of all members
   - restore installed
   - sleep 2s
-  - approve go on?          # waits for a person: docs/serve.md
+  - approve go on?          # waits for a person: docs/reference/serve.md
   - step: verify web1
-    name: smoke             # a label; tests in a directory of this name are preferred: docs/tests.md
+    name: smoke             # a label; tests in a directory of this name are preferred: docs/reference/tests.md
     allow_empty: true       # no test is no failure
     verifier: {command: test/smoke}  # or a name; verifier_config is the same
     allow_failure: true     # a failure is a warning
@@ -354,7 +354,7 @@ multisuites:
   - read_only db
   - heal                    # all but power; or heal SUITE
   - {step: fetch db, path: /etc/db}
-  - during:                 # docs/workloads.md
+  - during:                 # docs/reference/workloads.md
       workload: {command: /srv/writer, from: web2, grace: 10s, check_timeout: 60s}
       check: set            # counter, queue, register, {list-append: LEVEL}, or {command: …}
     steps:

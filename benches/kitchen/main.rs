@@ -1,4 +1,4 @@
-//! The figures of docs/performance.md, each beside a floor or a peer from the same run.
+//! The figures of docs/design/performance.md, each beside a floor or a peer from the same run.
 //!
 //! `cargo bench` fails if a figure is over its limit. A limit is the usual result with room for noise, so
 //! it finds a regression and is not a goal. `cargo bench --bench kitchen -- docker list` runs only these groups, and

@@ -1,4 +1,4 @@
-# serve.yml with a standby replica. docs/standby.md says what it needs.
+# serve.yml with a standby replica. docs/reference/serve.md says what it needs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [serve.yml]

@@ -1,5 +1,5 @@
 # `kitchen serve` for the project `shop`, whose members are pods of the same namespace.
-# docs/serve.md says what it needs.
+# docs/reference/serve.md says what it needs.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: kitchen}

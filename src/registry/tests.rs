@@ -92,7 +92,7 @@ fn rows(page: &str) -> Vec<(&str, &str)> {
 
 #[test]
 fn the_page_on_compatibility_names_every_plugin_and_denies_none() {
-    let page = &crate::read_page("docs/compatibility.md");
+    let page = &crate::read_page("docs/reference/compatibility.md");
     let registry = builtin();
     let known = [
         registry.drivers.keys().collect::<Vec<_>>(),
@@ -180,10 +180,10 @@ fn faults_that_a_driver_cannot_set_or_undo_are_obstacles() {
     }
 }
 
-/// What `docs/faults.md` says of each driver is what a plan says.
+/// What `docs/reference/faults.md` says of each driver is what a plan says.
 #[test]
 fn the_page_on_faults_says_what_each_driver_can_do() {
-    let page = &crate::read_page("docs/faults.md");
+    let page = &crate::read_page("docs/reference/faults.md");
     let (_, table) = page.split_once("\n| driver | ").unwrap();
     let mut lines = table.lines();
     let head: Vec<&str> = lines.next().unwrap().split(" | ").collect();
@@ -198,7 +198,7 @@ fn the_page_on_faults_says_what_each_driver_can_do() {
         let row = rows
             .iter()
             .find(|row| row[0].split(", ").any(|it| it == name));
-        row.unwrap_or_else(|| panic!("docs/faults.md has no row of {driver}"))
+        row.unwrap_or_else(|| panic!("docs/reference/faults.md has no row of {driver}"))
     };
     for driver in builtin().names(Kind::Driver) {
         let row = said(&driver);

@@ -1,4 +1,4 @@
-//! Plugins in other processes, as docs/plugin-protocol.md has it: [`message`] is what is said.
+//! Plugins in other processes, as docs/reference/plugin-protocol.md has it: [`message`] is what is said.
 //! The kitchen's side is here, the plugin's in [`serve`].
 
 #![warn(missing_docs)]

@@ -193,7 +193,7 @@ impl Context {
             format!("{what} needs a POSIX shell, and platform {platform} has PowerShell"),
         )
         .hint(
-            "docs/windows.md lists what works on Windows. If the machine has `sh`, set \
+            "docs/reference/windows.md lists what works on Windows. If the machine has `sh`, set \
              `shell_type: bourne` on the platform.",
         ))
     }

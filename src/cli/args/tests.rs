@@ -119,7 +119,7 @@ fn help() {
 
 #[test]
 fn the_page_on_compatibility_names_every_command_and_option() {
-    let page = &crate::read_page("docs/compatibility.md");
+    let page = &crate::read_page("docs/reference/compatibility.md");
     let mut command = Arguments::command();
     command.build();
     for command in command.get_subcommands() {

@@ -135,7 +135,7 @@ fn collect_snapshots(session: &Session, how: How) -> Result<bool, CliError> {
     Ok(any)
 }
 
-/// The more important of two, as of the failures of a run (docs/exit-codes.md).
+/// The more important of two, as of the failures of a run (docs/reference/exit-codes.md).
 fn worse(one: Exit, other: Exit) -> Exit {
     // An error of a driver can have any code, and each one is worse than success.
     let order = [

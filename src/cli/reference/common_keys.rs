@@ -1,4 +1,4 @@
-//! The keys that many plugins share, which docs/common-keys.md describes once.
+//! The keys that many plugins share, which docs/reference/common-keys.md describes once.
 
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
@@ -7,7 +7,7 @@ use super::key::Key;
 use super::section;
 
 /// The path of the generated page in the repository.
-pub const PATH: &str = "docs/common-keys.md";
+pub const PATH: &str = "docs/reference/common-keys.md";
 
 pub const INTRODUCTION: &str = "# Common keys
 

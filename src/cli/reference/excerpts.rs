@@ -46,9 +46,9 @@ pub const TECHNOLOGIES: [&str; 28] = [
 
 #[derive(Deserialize, Serialize)]
 pub struct Excerpts {
-    /// The text of docs/exit-codes.md.
+    /// The text of docs/reference/exit-codes.md.
     pub exit_codes: String,
-    /// The meaning of each warning code, from docs/verdict.md.
+    /// The meaning of each warning code, from docs/reference/verdict.md.
     pub warnings: BTreeMap<String, String>,
     /// The YAML blocks of each plugin's README, by technology.
     pub examples: BTreeMap<String, Vec<String>>,
@@ -69,8 +69,10 @@ impl Excerpts {
             examples.insert(technology.to_owned(), blocks.map(str::to_owned).collect());
         }
         Ok(Self {
-            exit_codes: std::fs::read_to_string(root.join("docs/exit-codes.md"))?,
-            warnings: read_warnings(&std::fs::read_to_string(root.join("docs/verdict.md"))?),
+            exit_codes: std::fs::read_to_string(root.join("docs/reference/exit-codes.md"))?,
+            warnings: read_warnings(&std::fs::read_to_string(
+                root.join("docs/reference/verdict.md"),
+            )?),
             examples,
         })
     }
@@ -95,7 +97,7 @@ fn read_warnings(page: &str) -> BTreeMap<String, String> {
 
 pub fn readme_path(technology: &str) -> String {
     match technology {
-        "compose" => "docs/compose.md".to_owned(),
+        "compose" => "docs/reference/compose.md".to_owned(),
         _ => format!("plugins/{technology}/README.md"),
     }
 }

@@ -1,4 +1,4 @@
-//! The keys of plugins as Markdown lists, for the plugins' pages and docs/common-keys.md.
+//! The keys of plugins as Markdown lists, for the plugins' pages and docs/reference/common-keys.md.
 
 use std::fmt::Write;
 
@@ -148,7 +148,7 @@ mod tests {
             render(&plugins, &groups, &mut described),
             "\n- `tags` (list): Tags.\n\
              \nOnly with `b`:\n\n- `sudo` (default `false`): Use sudo.\n\
-             \nCommon keys: [instance](../../docs/common-keys.md#instance).\n\
+             \nCommon keys: [instance](../../docs/reference/common-keys.md#instance).\n\
              \nWithout effect: `old`.\n"
         );
         let next_kind = [("c".to_owned(), vec![tags])];

@@ -1,4 +1,4 @@
-//! What the program writes into the documentation: docs/steps.md, docs/common-keys.md, and the
+//! What the program writes into the documentation: docs/reference/steps.md, docs/reference/common-keys.md, and the
 //! lists of keys in the plugins' pages.
 
 use std::fmt::Write;
@@ -42,7 +42,7 @@ pub fn write(registry: &Registry, directory: &Path) -> io::Result<()> {
 
 /// Every generated file of the repository at `root`, with its path there.
 pub(super) fn pages(registry: &Registry, root: &Path) -> io::Result<Vec<(String, String)>> {
-    let mut pages = vec![("docs/steps.md".to_owned(), steps())];
+    let mut pages = vec![("docs/reference/steps.md".to_owned(), steps())];
     let groups = common_keys::groups(registry);
     pages.push((common_keys::PATH.to_owned(), common_page(&groups)));
     let readmes = TECHNOLOGIES.into_iter().map(readme_path);
@@ -74,7 +74,7 @@ fn with_keys(registry: &Registry, groups: &[Group], path: &str, page: &str) -> S
             let plugins = plugins_on_page(registry, kind, path);
             let mut keys = key_list::render(&plugins, groups, &mut described);
             if path.starts_with("docs/") {
-                keys = keys.replace("](../../docs/", "](");
+                keys = keys.replace("](../../docs/reference/", "](");
             }
             text = format!("{before}{mark}\n{keys}\n{END}{after}");
         }

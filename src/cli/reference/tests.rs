@@ -80,7 +80,7 @@ fn the_pages_are_those_that_the_program_makes() {
 
 #[test]
 fn the_index_of_plugins_has_all_of_them() {
-    let index = &crate::read_page("docs/plugins.md");
+    let index = &crate::read_page("docs/reference/plugins.md");
     let registry = crate::registry::builtin();
     for name in names(&registry) {
         for section in sections(&registry, &name) {
@@ -88,7 +88,7 @@ fn the_index_of_plugins_has_all_of_them() {
             let mut rows = index.lines().filter(|row| row.starts_with('|'));
             assert!(
                 rows.any(|row| row.contains(&format!("`{name}`")) && row.contains(kind)),
-                "docs/plugins.md has no {kind} {name}"
+                "docs/reference/plugins.md has no {kind} {name}"
             );
         }
     }

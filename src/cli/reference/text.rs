@@ -66,7 +66,7 @@ pub fn faults() -> String {
         usage(&mut text, form);
     }
     let more = "`kitchen help kill` shows the keys of one fault. \
-        The top-level key `faults` defines your own: see docs/faults.md.";
+        The top-level key `faults` defines your own: see docs/reference/faults.md.";
     wrapped(&mut text, "", more);
     text
 }

@@ -1,5 +1,5 @@
 //! Counts the system calls and allocations of one small run. Unlike times, counts do not depend on the
-//! speed of the machine. docs/performance.md says how to change the expected ones.
+//! speed of the machine. docs/design/performance.md says how to change the expected ones.
 
 use std::collections::BTreeMap;
 

@@ -91,7 +91,7 @@ fn every_link_leads_somewhere() {
 
 #[test]
 fn every_page_of_the_documentation_is_in_its_index() {
-    let linked: BTreeSet<PathBuf> = ["README.md", "docs/README.md", "docs/plugins.md"]
+    let linked: BTreeSet<PathBuf> = ["README.md", "docs/README.md", "docs/reference/plugins.md"]
         .iter()
         .flat_map(|page| links(Path::new(page)))
         .map(|(path, _)| path)

@@ -339,7 +339,7 @@ fn the_readme_example_finds_its_bug_and_passes_with_the_fix() {
 /// CI has no Jenkins, but it runs the `sh` blocks of the page.
 #[test]
 fn the_tutorial_runs_each_command_of_its_jenkinsfile() {
-    let blocks = split(&text(Path::new("docs/tutorial.md"))).0;
+    let blocks = split(&text(Path::new("docs/start/tutorial.md"))).0;
     let last = |info| blocks.iter().rfind(|block| block.info == info).expect(info);
     let step = Regex::new(r"\bsh '([^']*)'").expect("a pattern");
     let steps = step.captures_iter(&last("groovy").text);
@@ -372,7 +372,7 @@ fn sources() -> String {
 #[test]
 fn every_message_under_troubleshooting_is_one_of_the_program() {
     let sources = sources();
-    let page = text(Path::new("docs/troubleshooting.md"));
+    let page = text(Path::new("docs/start/troubleshooting.md"));
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
     let messages = rows.filter_map(|row| row.split('`').next());
     let messages: Vec<&str> = messages.filter(|it| !it.starts_with("kitchen ")).collect();

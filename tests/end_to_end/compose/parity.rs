@@ -9,7 +9,7 @@ use crate::support::{Project, require};
 
 const FIXTURE: &str = "fixtures/compose-parity";
 
-/// The end of each topic that differs, and the start of its row in the table of docs/compose-copy.md.
+/// The end of each topic that differs, and the start of its row in the table of docs/reference/compose-copy.md.
 const DIFFERENCES: [(&str, &str); 7] = [
     ("app engine Image", "`build`"),
     ("app engine PortBindings", "`ports`"),
@@ -96,7 +96,8 @@ fn services_see_only_the_documented_differences() {
     let mut topics: BTreeSet<&String> = original.keys().chain(copy.keys()).collect();
     println!("{} observations", topics.len());
     topics.retain(|topic| original.get(*topic) != copy.get(*topic));
-    let manual = std::fs::read_to_string(repository().join("docs/compose-copy.md")).unwrap();
+    let manual =
+        std::fs::read_to_string(repository().join("docs/reference/compose-copy.md")).unwrap();
     for (ending, row) in DIFFERENCES {
         assert!(
             manual.contains(&format!("\n| {row}")),

@@ -45,7 +45,7 @@ fn every_key_of_every_plugin_is_in_the_example_or_in_the_plugins_readme() {
         let title = format!("`{}`", info.name);
         let pages = match &*info.name {
             "ansible" => vec!["plugins/ansible/cluster.md".to_owned()],
-            "compose" => vec!["docs/compose.md".to_owned()],
+            "compose" => vec!["docs/reference/compose.md".to_owned()],
             name => [name, technology]
                 .map(|name| format!("plugins/{name}/README.md"))
                 .to_vec(),
@@ -55,8 +55,8 @@ fn every_key_of_every_plugin_is_in_the_example_or_in_the_plugins_readme() {
             .find_map(|path| std::fs::read_to_string(root.join(path)).ok())
             .or_else(|| titled(root, &title))
             .expect("every plugin has a README");
-        let readme = if readme.contains("docs/common-keys.md") {
-            readme + &std::fs::read_to_string(root.join("docs/common-keys.md")).unwrap()
+        let readme = if readme.contains("docs/reference/common-keys.md") {
+            readme + &std::fs::read_to_string(root.join("docs/reference/common-keys.md")).unwrap()
         } else {
             readme
         };

@@ -10,7 +10,7 @@ use crate::support::{ignore_without, is_junit, require};
 #[ignore = "needs sandbox, xmllint"]
 fn each_part_of_the_documented_pipeline_has_a_case_and_its_own_files() {
     require("sandbox");
-    let page = std::fs::read_to_string(repository().join("docs/ci.md")).unwrap();
+    let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
     let script = page.split("'''").nth(1).unwrap();
     let project = case("empty-part-fails-in-jenkins");
     let mut empty_parts = 0;

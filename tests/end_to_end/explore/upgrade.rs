@@ -213,7 +213,7 @@ explore: {rules: {recovers: 3s, rolls_back: false}}";
 fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
     require("git");
     require("sandbox");
-    let page = std::fs::read_to_string(repository().join("docs/ci.md")).unwrap();
+    let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
     let mut blocks = page.split("'''");
     let script = blocks
         .find(|block| block.contains("kitchen explore --upgrade-from"))

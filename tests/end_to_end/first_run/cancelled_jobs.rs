@@ -1,4 +1,4 @@
-//! Stand-ins for the ways in which build servers cancel a job. docs/ci.md names their sources.
+//! Stand-ins for the ways in which build servers cancel a job. docs/guides/ci.md names their sources.
 
 use std::path::Path;
 use std::process::Command;
@@ -152,7 +152,8 @@ fn wait_for_a_signal_does_not_turn_a_failure_into_a_timeout() {
 #[ignore_without("sandbox", "bash")]
 #[test]
 fn github_signals_only_the_shell_of_the_documented_step() {
-    let page = std::fs::read_to_string(banquet_test_kit::repository().join("docs/ci.md")).unwrap();
+    let page =
+        std::fs::read_to_string(banquet_test_kit::repository().join("docs/guides/ci.md")).unwrap();
     let mut steps = page
         .lines()
         .filter_map(|it| it.trim().strip_prefix("- run: "));

@@ -162,7 +162,7 @@ fn every_example_runs_or_has_a_reason() {
 #[ignore = "needs python3"]
 fn the_messages_on_the_page_about_the_protocol_are_those_of_a_real_run() {
     require("python3");
-    let page = Path::new("docs/plugin-protocol.md");
+    let page = Path::new("docs/reference/plugin-protocol.md");
     let config = "driver: dummy\nprovisioner: dummy\nverifier: {name: port, port: 80}\n\
                   transport: {name: dummy, exec: {match: nc -z, exit_code: 1}}\n\
                   platforms: [{name: p}]\nsuites: [{name: a}]\n";

@@ -80,9 +80,10 @@ fn a_plugin_beside_the_project_works_and_its_output_is_masked() {
 
 /// The text of the block of code in this language in the page about the protocol.
 fn of_the_page(language: &str) -> String {
-    let page =
-        &std::fs::read_to_string(crate::commands::docs::root().join("docs/plugin-protocol.md"))
-            .unwrap();
+    let page = &std::fs::read_to_string(
+        crate::commands::docs::root().join("docs/reference/plugin-protocol.md"),
+    )
+    .unwrap();
     let (_, rest) = page
         .split_once(&format!("```{language}\n"))
         .expect("a block");

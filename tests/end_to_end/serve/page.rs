@@ -25,7 +25,7 @@ fn shows(page: &mut Chromium, text: &str) {
     page.wait_for(&format!("document.body.innerText.includes({text:?})"));
 }
 
-/// `BANQUET_PICTURES=docs/pictures` renews the picture of docs/serve.md.
+/// `BANQUET_PICTURES=docs/pictures` renews the picture of docs/reference/serve.md.
 fn take_picture(page: &mut Chromium, name: &str) {
     if let Some(directory) = std::env::var_os("BANQUET_PICTURES") {
         let picture = page.call("Page.captureScreenshot", &json!({}));

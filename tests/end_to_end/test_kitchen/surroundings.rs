@@ -17,7 +17,7 @@ struct Fact<'a> {
 
 const PATH_OF_IMAGE: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// The value with this program. Each arm is a difference that docs/compatibility.md lists.
+/// The value with this program. Each arm is a difference that docs/reference/compatibility.md lists.
 fn our_value(fact: &Fact<'_>) -> String {
     let theirs = fact.theirs;
     let value = match (fact.suite, fact.place, fact.name) {

@@ -1,4 +1,4 @@
-//! A pass needs evidence (docs/verdict.md). Each test runs one project of `tests/data/verdict`.
+//! A pass needs evidence (docs/reference/verdict.md). Each test runs one project of `tests/data/verdict`.
 
 use std::process::Command;
 

@@ -1,5 +1,5 @@
 //! `kitchen explore`: chooses experiments, runs each as an ordinary test through a [`Session`](crate::Session), and
-//! judges its timeline. docs/explore-design.md has the reasons.
+//! judges its timeline. docs/design/explore.md has the reasons.
 //!
 //! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
 //! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms

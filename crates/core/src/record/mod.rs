@@ -1,6 +1,6 @@
 //! The record of a run: `.kitchen/runs/<run>/events.ndjson`, every event a line of JSON behind a
 //! header. Written while the run goes on, read again for every kind of report. What a line may
-//! hold is described in docs/record.md.
+//! hold is described in docs/reference/record.md.
 
 mod follower;
 pub mod growing;

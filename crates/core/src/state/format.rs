@@ -1,5 +1,5 @@
 //! The versions of the files in `.kitchen`, and the refusal of files that a newer kitchen wrote.
-//! docs/record.md lists them.
+//! docs/reference/record.md lists them.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The file of the timeline, beside the record of a run. docs/record.md describes it.
+//! The file of the timeline, beside the record of a run. docs/reference/record.md describes it.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};

@@ -1,4 +1,4 @@
-//! Every message of the protocol, as docs/plugin-protocol.md has it.
+//! Every message of the protocol, as docs/reference/plugin-protocol.md has it.
 
 mod context;
 mod failure;

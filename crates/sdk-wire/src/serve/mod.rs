@@ -1,4 +1,4 @@
-//! Makes an executable of plugins, as docs/plugin-protocol.md has it: `serve::driver(…)` and its
+//! Makes an executable of plugins, as docs/reference/plugin-protocol.md has it: `serve::driver(…)` and its
 //! like are all of its `main`.
 
 mod connections;

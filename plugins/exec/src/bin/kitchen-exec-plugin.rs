@@ -1,4 +1,4 @@
-//! Driver and transport `exec` as a plugin in a process of its own, as docs/plugin-protocol.md has
+//! Driver and transport `exec` as a plugin in a process of its own, as docs/reference/plugin-protocol.md has
 //! it: link it as `kitchen-driver-NAME` or `kitchen-transport-NAME`.
 
 use std::process::ExitCode;

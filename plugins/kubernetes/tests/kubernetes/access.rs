@@ -136,9 +136,12 @@ fn the_job_of_the_page_gates_a_release() {
     project.apply(&block("plugins/kubernetes/README.md", "apiVersion: v1"));
     project.write(
         "kitchen.local.yml",
-        &block("docs/ci.md", "# kitchen.local.yml of the Job"),
+        &block("docs/guides/ci.md", "# kitchen.local.yml of the Job"),
     );
-    project.write("job.yml", &block("docs/ci.md", "apiVersion: batch/v1"));
+    project.write(
+        "job.yml",
+        &block("docs/guides/ci.md", "apiVersion: batch/v1"),
+    );
     // In place of the user's image with the kitchen and the project, the node lends both.
     let mount = |name, path| json!({"name": name, "mountPath": path});
     let volume = |name, path| json!({"name": name, "hostPath": {"path": path}});
@@ -153,7 +156,10 @@ fn the_job_of_the_page_gates_a_release() {
     project.sh(&format!(
         "kubectl patch --local -f job.yml -p '{lent}' -o yaml > lent.yml; mv lent.yml job.yml"
     ));
-    let commands = block("docs/ci.md", "# not in CI: a test of the plugin runs it");
+    let commands = block(
+        "docs/guides/ci.md",
+        "# not in CI: a test of the plugin runs it",
+    );
     project.start(&commands).ends(0, &["1 packets received"]);
     assert!(!project.objects().contains("db-pod"));
 }

@@ -1,4 +1,4 @@
-//! Provisioner and verifier `shell` as a plugin in a process of its own, as docs/plugin-protocol.md
+//! Provisioner and verifier `shell` as a plugin in a process of its own, as docs/reference/plugin-protocol.md
 //! has it: link it as `kitchen-provisioner-NAME` or `kitchen-verifier-NAME`.
 
 use std::process::ExitCode;

@@ -48,7 +48,7 @@ fn the_schemas_in_the_documentation_are_those_of_the_program() {
 /// What the page about the protocol shows is as its schema says.
 #[test]
 fn the_messages_of_the_page_about_plugins_are_as_the_schema_says() {
-    let page = &crate::read_page("docs/plugin-protocol.md");
+    let page = &crate::read_page("docs/reference/plugin-protocol.md");
     let valid = |place: &str, value: &Value| {
         let mut schemas = boon::Schemas::new();
         let mut compiler = boon::Compiler::new();

@@ -1,5 +1,5 @@
 //! Lists the experiments for a map, and orders them by what they add to the coverage for their cost.
-//! docs/explore-design.md has the reasons.
+//! docs/design/explore.md has the reasons.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;

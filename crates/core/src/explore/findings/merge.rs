@@ -1,4 +1,4 @@
-//! Decides whether two findings have one cause. docs/explore-design.md has the reasons.
+//! Decides whether two findings have one cause. docs/design/explore.md has the reasons.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;

@@ -50,7 +50,7 @@ impl Planner<'_> {
                     "driver {} of {} has no snapshots",
                     member.driver.name, member.name
                 ))
-                .hint("docs/loop.md lists the drivers that have."),
+                .hint("docs/guides/loop.md lists the drivers that have."),
             );
         }
         driver.lacks_snapshots(&plugin_context(self.project, member, Kind::Driver, ""))

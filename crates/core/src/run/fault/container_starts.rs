@@ -87,7 +87,7 @@ pub(super) async fn warn_of_late_rules(
         });
         if has_rules && !is_upheld {
             let step = &fault.step;
-            job.warn(&format!("`{step}` did not act on the first packets of {name}: a container starts before it gets its rules. See docs/network.md.")).await;
+            job.warn(&format!("`{step}` did not act on the first packets of {name}: a container starts before it gets its rules. See docs/reference/network.md.")).await;
         }
     }
 }

@@ -32,7 +32,7 @@ pub(in crate::run) async fn report(
     } else {
         if must_be_graceful {
             let hint = "The step has `graceful: true`. Let the service end on this request, or give it \
-                        more time: see docs/power.md.";
+                        more time: see docs/reference/power.md.";
             fail_step(target, &message, hint);
         }
         machine.report().warn(message).await;

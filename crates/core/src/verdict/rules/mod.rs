@@ -1,4 +1,4 @@
-//! The rules by which a pass needs evidence (docs/verdict.md). All functions here are pure.
+//! The rules by which a pass needs evidence (docs/reference/verdict.md). All functions here are pure.
 //!
 //! [`Session::plan`](crate::Session::plan) calls [`review_plan`] for what the file alone shows. The run
 //! writes a timeline, and calls `decide` when all steps have passed. Their results become events, from

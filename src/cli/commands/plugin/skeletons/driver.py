@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Driver `@NAME@`. A machine of this skeleton is a file with labels; put your platform's calls into
-`make`, `remove` and `machines`. The protocol is in docs/plugin-protocol.md of Banquet.
+`make`, `remove` and `machines`. The protocol is in docs/reference/plugin-protocol.md of Banquet.
 """
 
 import json

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Provisioner `@NAME@`. This skeleton runs a command on the instance. The protocol is in
-docs/plugin-protocol.md of Banquet.
+docs/reference/plugin-protocol.md of Banquet.
 """
 
 import json

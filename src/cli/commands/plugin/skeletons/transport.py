@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Transport `@NAME@`. A machine of this skeleton is the workstation; put your way to machines into
-`shell`, `copy` and `dial`. The protocol is in docs/plugin-protocol.md of Banquet.
+`shell`, `copy` and `dial`. The protocol is in docs/reference/plugin-protocol.md of Banquet.
 
 Commands on one connection run at the same time: each request is a thread of its own.
 """

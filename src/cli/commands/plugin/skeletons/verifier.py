@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Verifier `@NAME@`. This skeleton runs commands on the instance, each a test. The protocol is in
-docs/plugin-protocol.md of Banquet.
+docs/reference/plugin-protocol.md of Banquet.
 """
 
 import json
