@@ -156,7 +156,7 @@ install_requirement() {
     apparmor) install_apparmor_parser ;;
     current-engine) install_current_engine ;;
     maturin) install_wheel_tools ;;
-    hosts | kubernetes | metal | packages | qemu | targets | vagrant) "install_for_$1" ;;
+    hosts | kubernetes | metal | packages | qemu | site | targets | vagrant) "install_for_$1" ;;
     *)
         echo "A suite needs $1. Add it to install_requirement in .ci/install.sh." >&2
         return 1
@@ -272,8 +272,16 @@ install_for_packages() {
     install_debian_packages binutils chromium ruby shellcheck python3-pyte
     install_cross_compiler
     export HELPER_RUSTC=$tools/hosts/rust/bin/rustc
-    install_conda_package mdbook mdbook
     images+=(debian)
+}
+
+install_for_site() {
+    install_debian_packages chromium chromium-driver git iproute2 python3 python3-venv util-linux
+    install_python_packages site 'pytest==8.*' 'selenium==4.*'
+    # The version is in the folder's name, because another mdbook may be on the PATH or in the cache.
+    local prefix=$tools/mdbook-0.5
+    [ -x "$prefix/bin/mdbook" ] || micromamba create -qy -p "$prefix" -c conda-forge 'mdbook=0.5' >/dev/null
+    ln -sf "$prefix/bin/mdbook" "$tools/bin/"
 }
 
 install_wheel_tools() {

@@ -121,6 +121,15 @@ run_rustdoc() {
     CARGO_PROFILE_DEV_DEBUG=false .ci/readme-commands docs/guides/library.md
 }
 
+run_site() {
+    stage "site: installation"
+    install_requirement site
+    stage "site: links, redirects and the search"
+    # Only loopback exists there, so neither the site nor Chromium can reach another host.
+    unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
+        timeout 1200 "${tools:?}/site/bin/python" -B -m pytest -p no:cacheprovider --tb=short tests/site
+}
+
 run_fuzz() {
     local target
     install_suite fuzz

@@ -31,13 +31,14 @@ fn a_file_selects_the_suites_that_use_it() {
         affected_suites(&directory, "HEAD")
     };
     assert_eq!(select("LICENSE"), ["packages"]);
-    assert_eq!(select("plugins/qemu/src/a note.md"), ["pages"]);
+    assert_eq!(select("plugins/qemu/src/a note.md"), ["pages", "site"]);
     for (file, affected, unaffected) in [
         ("plugins/qemu/src/lib.rs", "qemu", "vagrant"),
         ("plugins/ssh/src/lib.rs", "vagrant", "compose"),
         ("plugins/salt/src/lib.rs", "releases", "qemu"),
         ("tests/end_to_end/compose/new.rs", "compose", "engines"),
         ("src/serve/page.js", "browser", "engines"),
+        ("tests/site/questions.toml", "site", "engines"),
     ] {
         let suites = select(file);
         let has = |name| suites.iter().any(|it| it == name);
