@@ -1,4 +1,4 @@
-//! Every link of the documentation has a target, and every page is in an index.
+//! Every link of the documentation has a target, and every page is in the index.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -89,22 +89,75 @@ fn every_link_leads_somewhere() {
     assert!(count > 100, "{count}");
 }
 
+/// Whether the page only keeps a path alive that a release has named.
+fn is_forwarding(page: &Path) -> bool {
+    text(page).starts_with("This page has moved to ")
+}
+
+fn forwarding_pages() -> BTreeSet<PathBuf> {
+    pages()
+        .into_iter()
+        .filter(|page| is_forwarding(page))
+        .collect()
+}
+
 #[test]
 fn every_page_of_the_documentation_is_in_its_index() {
-    let linked: BTreeSet<PathBuf> = ["README.md", "docs/README.md", "docs/reference/plugins.md"]
-        .iter()
-        .flat_map(|page| links(Path::new(page)))
-        .map(|(path, _)| path)
-        .collect();
     let index = Path::new("docs/README.md");
     assert!(
-        linked.contains(index),
+        links(Path::new("README.md"))
+            .iter()
+            .any(|(target, _)| target == index),
         "README.md does not lead to docs/README.md"
     );
-    let of_docs = |page: &PathBuf| page.starts_with("docs") || page.starts_with("plugins");
-    let lost: Vec<_> = pages()
-        .into_iter()
-        .filter(|page| of_docs(page) && !linked.contains(page))
+    // Only the link that begins an item gets into the sidebar of the site.
+    let item = Regex::new(r"(?m)^ *- \[[^\]]+\]\(([^)#]+)\)").expect("a pattern");
+    let index_text = text(index);
+    let listed: BTreeSet<PathBuf> = item
+        .captures_iter(&index_text)
+        .map(|found| normal(&Path::new("docs").join(&found[1])))
         .collect();
-    assert!(lost.is_empty(), "no index leads to {lost:?}");
+    let lost: Vec<PathBuf> = pages()
+        .into_iter()
+        .filter(|page| page.starts_with("docs") || page.starts_with("plugins"))
+        .filter(|page| page.as_path() != index && !is_forwarding(page) && !listed.contains(page))
+        .collect();
+    assert!(lost.is_empty(), "docs/README.md has no line for {lost:?}");
+}
+
+#[test]
+fn forwarding_page_is_one_line_that_leads_to_a_page() {
+    let all_pages = pages();
+    let forwarding = forwarding_pages();
+    assert!(!forwarding.is_empty());
+    for page in &forwarding {
+        let targets = links(page);
+        assert_eq!(text(page).lines().count(), 1, "{}", page.display());
+        assert_eq!(targets.len(), 1, "{}", page.display());
+        let (target, _) = &targets[0];
+        assert!(
+            all_pages.contains(target),
+            "{}: no page {}",
+            page.display(),
+            target.display()
+        );
+    }
+}
+
+#[test]
+fn no_page_links_to_a_forwarding_page() {
+    let forwarding = forwarding_pages();
+    let mut wrong = Vec::new();
+    for page in pages() {
+        for (target, _) in links(&page) {
+            if forwarding.contains(&target) {
+                wrong.push(format!(
+                    "{}: {} has moved",
+                    page.display(),
+                    target.display()
+                ));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
