@@ -146,6 +146,41 @@ fn negation_is_found_in_every_check_with_a_posix_shell() {
 }
 
 #[test]
+fn ignored_failure_is_found_in_scripts_and_test_files() {
+    let in_script = "the result of `! a` in bin/check.sh";
+    let in_test = "`&&` of `[ a ] && [ b ]` in test/integration/a/bash/a_test.sh";
+    for (more, step, message) in [
+        ("", "{step: run, command: sh bin/check.sh}", Some(in_script)),
+        (
+            "",
+            "{step: run, command: sh all.sh, cwd: bin}",
+            Some(in_script),
+        ),
+        (
+            "verifier: shell",
+            "{step: verify a, command: sh bin/check.sh}",
+            Some(in_script),
+        ),
+        ("", "{step: exec a, command: sh bin/check.sh}", None),
+        ("", "{step: run, command: sh vendor/check.sh}", None),
+        ("verifier: busser", "verify a", Some(in_test)),
+    ] {
+        let mut sim = Simulation::default();
+        sim.steps_with(more, &["create a", step])
+            .file("bin/all.sh", ". ./check.sh")
+            .file("bin/check.sh", "set -e\n! a\nb")
+            .file("vendor/check.sh", "set -e\n! a\nb")
+            .file("test/integration/a/bash/a_test.sh", "[ a ] && [ b ]\nc");
+        let plan = sim.kitchen("plan").succeeds().out;
+        let warning = plan
+            .lines()
+            .find(|line| line.contains("[ignored-negation]"));
+        assert_eq!(warning.is_some(), message.is_some(), "{step}: {plan}");
+        assert!(plan.contains(message.unwrap_or_default()), "{step}: {plan}");
+    }
+}
+
+#[test]
 fn only_a_url_that_is_asked_can_have_a_wrong_host() {
     let mut sim = Simulation::default();
     sim.steps(&["{step: exec a, command: 'test x = s3://backups/', expect_failure: true}"]);

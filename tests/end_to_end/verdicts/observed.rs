@@ -266,3 +266,18 @@ fn word_in_a_command_is_no_evidence() {
     let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
+
+#[test]
+fn ignored_failure_in_a_test_of_bats_is_weak() {
+    let config = "driver: dummy\nverifier: bats\nplatforms: [{name: p}]\nsuites: [{name: a}]\n\
+                  multisuites: [{name: m, steps: [verify a, {step: verify a, tests: [more]}]}]\n";
+    let test = |line: &str| format!("@test one {{\n  {line}\n  echo\n}}\n");
+    Project::new()
+        .file("kitchen.yml", config)
+        .file("test/integration/a/bats/a.bats", &test("false && true"))
+        .file("more/b.bats", &test("! true"))
+        .kitchen("plan")
+        .succeeds()
+        .prints("`&&` of `false && true` in test/integration/a/bats/a.bats")
+        .prints("the result of `! true` in more/b.bats");
+}

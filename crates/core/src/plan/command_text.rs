@@ -56,6 +56,28 @@ pub(crate) fn posix_command(
     behavior.deciding_command().map(String::from)
 }
 
+/// The directory in which the command of [`posix_command`] starts, relative to the project. `None` if
+/// it runs on a member.
+pub(super) fn local_directory(
+    registry: &Registry,
+    action: &Action,
+    member: Option<&Instance>,
+    step: Option<&Step>,
+) -> Option<String> {
+    let Some(member) = member else {
+        let behavior = step?.behavior();
+        let cwd = behavior.command().and_then(|command| command.cwd);
+        return Some(cwd.unwrap_or_default().into());
+    };
+    let kind = action.form.user_code()?;
+    let changed = step.map(|step| member.for_step(step));
+    let plugin = changed.as_ref().unwrap_or(member).plugin(kind);
+    let options = plugin.section.values.get("shellout_opts");
+    let cwd = options.and_then(|options| options.get("cwd")?.as_str());
+    (registry.placement(kind, plugin) == Placement::LocalCommand)
+        .then(|| cwd.unwrap_or_default().into())
+}
+
 /// The facts of each step that must fail, or is in a block that must, by its path.
 pub(super) fn classify_expected_failures(cluster: &Cluster) -> HashMap<Vec<usize>, CommandFacts> {
     let mut facts = HashMap::new();

@@ -129,8 +129,10 @@ pub(crate) enum Gap {
     },
     IgnoredNegation {
         step: Vec<usize>,
-        /// Names the negated command for the user.
+        /// Names the command for the user.
         description: String,
+        /// Whether it is a list with `&&`, and not a negated command.
+        is_list: bool,
     },
 }
 

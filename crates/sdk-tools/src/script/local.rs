@@ -67,6 +67,19 @@ pub fn with_clean_scripts(
     Ok(rewritten)
 }
 
+/// The scripts that `line` may run when it starts in `directory`, by their canonical paths.
+pub fn called_scripts(directory: &Path, line: &str) -> impl Iterator<Item = (PathBuf, Script)> {
+    let mut graph = Graph {
+        directory,
+        arguments: Vec::new(),
+        nodes: BTreeMap::new(),
+    };
+    // The run reports a script that cannot be read.
+    graph.add_all(&graph.calls(line.as_bytes(), None)).ok();
+    let nodes = graph.nodes.into_iter();
+    nodes.map(|(path, node)| (path, node.script))
+}
+
 /// The files that each site of some code may run, in the order of the sites.
 type Calls = Vec<Vec<PathBuf>>;
 

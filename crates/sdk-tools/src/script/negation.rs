@@ -1,8 +1,11 @@
-//! Finds a `! command` whose result nothing uses. Even `set -e` goes on after it.
+//! Finds an assertion whose failure nothing notices. Even `set -e` goes on after a `! command`, and
+//! after a failure on the left of `&&`.
 
 use std::ops::Range;
+use std::path::{Path, PathBuf};
 
-use super::lexer;
+use super::clean::{Head, Language, Script};
+use super::{lexer, local, sites};
 
 /// Code that is nested deeper is not inspected.
 const MAX_NESTING: usize = 64;
@@ -12,9 +15,92 @@ const LIST_ENDS: [&str; 10] = [
     "", "then", "elif", "else", "fi", "do", "done", "esac", "}", ")",
 ];
 
-/// The first line of the first negated command in POSIX shell `code` whose result is lost.
+/// Code in `sh -c` that is nested deeper is not inspected.
+const MAX_INLINE_NESTING: usize = 8;
+/// Directories with the scripts of others, which the user cannot mend.
+const FOREIGN_DIRECTORIES: [&str; 2] = ["node_modules", "vendor"];
+
+/// A command whose failure does not fail the code around it.
+#[derive(Debug, PartialEq, Eq)]
+pub struct IgnoredFailure {
+    /// Its first line.
+    pub text: String,
+    /// Whether it is a list with `&&`, and not a negated command.
+    pub is_list: bool,
+    /// The script that contains it.
+    pub file: Option<PathBuf>,
+}
+
+/// The first line of the first negated command in POSIX shell `code` whose result is lost, or of such
+/// a list of assertions with `&&`.
 pub fn find_ignored_negation(code: &str) -> Option<&str> {
-    if !code.contains('!') {
+    code.get(find_assertion(code)?.span)?.lines().next()
+}
+
+impl IgnoredFailure {
+    /// Searches POSIX shell `code`, and the code that it passes to `sh -c` or `eval`.
+    pub fn find_in_code(code: &str) -> Option<Self> {
+        Self::find_nested(code, 0)
+    }
+
+    /// Searches the file, if it is a shell script or has tests for Bats.
+    pub fn find_in_file(path: &Path) -> Option<Self> {
+        let head = Head::read(path).filter(|head| head.language == Language::Shell)?;
+        Self::find_in_script(path, &Script::read(path, head).ok()??)
+    }
+
+    /// Searches the scripts of the project at `root` that `command` runs when it starts in `directory`.
+    pub fn find_in_called_scripts(command: &str, directory: &Path, root: &Path) -> Option<Self> {
+        let root = root.canonicalize().ok()?;
+        local::called_scripts(directory, command).find_map(|(path, script)| {
+            let inner = path.strip_prefix(&root).ok()?;
+            if is_foreign(&root, inner) {
+                return None;
+            }
+            Self::find_in_script(inner, &script)
+        })
+    }
+
+    fn find_in_script(path: &Path, script: &Script) -> Option<Self> {
+        let found = Self::find_in_code(&String::from_utf8_lossy(script.code()))?;
+        Some(Self {
+            file: Some(path.to_owned()),
+            ..found
+        })
+    }
+
+    fn find_nested(code: &str, depth: usize) -> Option<Self> {
+        if let Some(Assertion { span, is_list }) = find_assertion(code) {
+            let line = code.get(span)?.lines().next()?;
+            return Some(Self {
+                text: line.replace(lexer::EXPANSION, "$…"),
+                is_list,
+                file: None,
+            });
+        }
+        if depth == MAX_INLINE_NESTING {
+            return None;
+        }
+        let commands = lexer::parse(code.as_bytes()).commands;
+        commands
+            .iter()
+            .filter_map(sites::inline_code)
+            .find_map(|word| Self::find_nested(&word.value, depth + 1))
+    }
+}
+
+/// Whether the script at `path` below `root` belongs to a dependency or to a Git submodule.
+fn is_foreign(root: &Path, path: &Path) -> bool {
+    path.ancestors().skip(1).any(|directory| {
+        directory.file_name().is_some_and(|name| {
+            FOREIGN_DIRECTORIES.iter().any(|foreign| name == *foreign)
+                || root.join(directory).join(".git").exists()
+        })
+    })
+}
+
+fn find_assertion(code: &str) -> Option<Assertion> {
+    if !code.contains('!') && !code.contains("&&") {
         return None;
     }
     let mut parser = Parser {
@@ -25,18 +111,21 @@ pub fn find_ignored_negation(code: &str) -> Option<&str> {
         ignored: None,
     };
     parser.read_list();
-    code.get(parser.ignored?)?.lines().next()
+    parser.ignored
 }
 
-/// The place of a negated command that can decide the result of the code around it.
-type Negation = Option<Range<usize>>;
+/// A command that `set -e` does not watch, so it counts only as the result of the code around it.
+struct Assertion {
+    span: Range<usize>,
+    is_list: bool,
+}
 
 struct Parser<'a> {
     code: &'a str,
     tokens: Vec<Range<usize>>,
     at: usize,
     depth: usize,
-    ignored: Negation,
+    ignored: Option<Assertion>,
 }
 
 fn ends_command(token: &str) -> bool {
@@ -68,11 +157,11 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn mark_ignored(&mut self, negation: Negation) {
+    fn mark_ignored(&mut self, negation: Option<Assertion>) {
         self.ignored = self.ignored.take().or(negation);
     }
 
-    fn read_list(&mut self) -> Negation {
+    fn read_list(&mut self) -> Option<Assertion> {
         let mut last = None;
         loop {
             self.skip_separators();
@@ -83,12 +172,60 @@ impl<'a> Parser<'a> {
             if last.is_some() && !self.next_command_uses_result() {
                 self.mark_ignored(last);
             }
-            last = self.read_pipeline();
-            while self.eat(&["&&", "||"]) {
-                self.skip_separators();
-                last = self.read_pipeline();
-            }
+            last = self.read_and_or_list();
         }
+    }
+
+    /// A list with `&&` is an assertion only if it ends with one. `[ -f x ] && rm x` is a condition.
+    fn read_and_or_list(&mut self) -> Option<Assertion> {
+        let first = self.at;
+        let mut last = self.read_pipeline();
+        let mut last_part = first;
+        let mut has_alternative = false;
+        while let operator @ ("&&" | "||") = self.token(self.at) {
+            has_alternative |= operator == "||";
+            self.at += 1;
+            self.skip_separators();
+            last_part = self.at;
+            last = self.read_pipeline();
+        }
+        if last.is_some() || has_alternative || last_part == first {
+            return last;
+        }
+        // After a command with an effect, `&& true` is a way to allow its failure.
+        let deciding = match self.token(last_part) {
+            "true" => first..last_part,
+            _ => last_part..self.at,
+        };
+        if !self.only_asserts(deciding) {
+            return None;
+        }
+        Some(Assertion {
+            span: self.span_from(first)?,
+            is_list: true,
+        })
+    }
+
+    /// Whether the pipeline with these tokens has no other purpose than its exit code.
+    fn only_asserts(&self, tokens: Range<usize>) -> bool {
+        let words: Vec<&str> = tokens.map(|index| self.token(index)).collect();
+        if words.first() == Some(&"[[") {
+            return true;
+        }
+        let is_quiet = |word: &&str| match word.strip_prefix("--") {
+            Some(name) => ["quiet", "silent"].contains(&name),
+            None => word.starts_with('-') && word.contains('q'),
+        };
+        match words.rsplit(|word| *word == "|").next() {
+            Some(["test" | "[" | "cmp" | "diff", ..] | ["false", "&&", ..]) => true,
+            Some(["grep" | "egrep" | "fgrep", arguments @ ..]) => arguments.iter().any(is_quiet),
+            _ => false,
+        }
+    }
+
+    /// The code from the token `first` to the last one that was read.
+    fn span_from(&self, first: usize) -> Option<Range<usize>> {
+        Some(self.tokens.get(first)?.start..self.tokens.get(self.at - 1)?.end)
     }
 
     fn next_command_uses_result(&self) -> bool {
@@ -102,8 +239,9 @@ impl<'a> Parser<'a> {
         matches!(words[..], ["exit" | "return"]) || words.iter().any(reads_status)
     }
 
-    fn read_pipeline(&mut self) -> Negation {
-        let start = self.tokens.get(self.at)?.start;
+    fn read_pipeline(&mut self) -> Option<Assertion> {
+        let first = self.at;
+        self.tokens.get(first)?;
         let is_negated = self.eat(&["!"]);
         let mut inner = self.read_command();
         while self.eat(&["|"]) {
@@ -112,13 +250,17 @@ impl<'a> Parser<'a> {
             self.read_command();
             inner = None;
         }
-        if is_negated {
-            return Some(start..self.tokens.get(self.at - 1)?.end);
+        // `! read -d '' text <<END` keeps `set -e` from stopping at the end of the input.
+        if is_negated && self.token(first + 1) != "read" {
+            return Some(Assertion {
+                span: self.span_from(first)?,
+                is_list: false,
+            });
         }
         inner
     }
 
-    fn read_command(&mut self) -> Negation {
+    fn read_command(&mut self) -> Option<Assertion> {
         if self.depth == MAX_NESTING {
             self.at = self.tokens.len();
             return None;
@@ -139,6 +281,11 @@ impl<'a> Parser<'a> {
                 self.eat(&[")"]);
             }
             "[[" => self.skip_past("]]"),
+            "@test" => {
+                self.skip_past("{");
+                self.read_list();
+                self.eat(&["}"]);
+            }
             "function" => {
                 self.at += 1;
                 self.read_function();
@@ -154,7 +301,7 @@ impl<'a> Parser<'a> {
         negation
     }
 
-    fn read_branches(&mut self) -> Negation {
+    fn read_branches(&mut self) -> Option<Assertion> {
         let mut negation = None;
         self.read_list();
         while self.eat(&["then", "else"]) {
@@ -167,7 +314,7 @@ impl<'a> Parser<'a> {
         negation
     }
 
-    fn read_cases(&mut self) -> Negation {
+    fn read_cases(&mut self) -> Option<Assertion> {
         self.skip_past("in");
         let mut negation = self.read_list();
         while self.eat(&CASE_ENDS) {
@@ -197,7 +344,60 @@ impl<'a> Parser<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::find_ignored_negation;
+    use super::{IgnoredFailure, find_ignored_negation};
+
+    #[test]
+    fn list_that_ends_with_an_assertion_is_found() {
+        for list in [
+            "test -e a && test -e b",
+            "cd a && [ -e b ]",
+            "[[ a ]] && [[ b =~ c|d ]]",
+            "a && b | grep -Fq c",
+            "a && b && cmp c d",
+            "false && true",
+        ] {
+            assert_eq!(find_ignored_negation(&format!("{list}\ne")), Some(list));
+            for code in [
+                format!("e; {list}"),
+                format!("{list} || exit 1; e"),
+                format!("{list}; e=$?; f"),
+                format!("if {list}; then e; fi; f"),
+                format!("until {list}; do e; done; f"),
+                format!("f() {{ {list}; }}; f"),
+            ] {
+                assert_eq!(find_ignored_negation(&code), None, "{code}");
+            }
+        }
+    }
+
+    #[test]
+    fn conditions_and_allowed_failures_are_accepted() {
+        for code in [
+            "[ -f a ] && rm a; b",
+            "grep -q a b && exit 1; c",
+            "[ -f a ] && false; b",
+            "[ -f a ] && grep b a; c",
+            "a && true; b",
+            "a || b && test c; d",
+            "! read -d '' a <<END\nb\nEND\nc",
+        ] {
+            assert_eq!(find_ignored_negation(code), None, "{code}");
+        }
+    }
+
+    #[test]
+    fn inline_code_and_tests_of_bats_are_searched() {
+        for (code, text) in [
+            ("sh -ec '! a; b'", Some("! a")),
+            ("docker exec c bash -c \"! a $d; b\"", Some("! a $…")),
+            ("sh -c '! a'; sh -c 'b'", None),
+            ("@test 'c' {\n b\n}\n@test 'd' {\n ! a\n b\n}", Some("! a")),
+            ("@test 'c' {\n run ! b\n ! a\n}\n@test 'd' {\n b\n}", None),
+        ] {
+            let found = IgnoredFailure::find_in_code(code).map(|found| found.text);
+            assert_eq!(found.as_deref(), text, "{code}");
+        }
+    }
 
     #[test]
     fn lost_result_is_found() {

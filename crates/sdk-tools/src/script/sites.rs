@@ -144,6 +144,21 @@ fn arguments(commands: &[Command], index: usize) -> Vec<(Argument, &Word)> {
     }
 }
 
+/// The code after `sh -c` or `eval`. Any program may start that shell, as `docker exec` does.
+pub fn inline_code(command: &Command) -> Option<&Word> {
+    if let [program, code] = unwrapped(command)
+        && program.value == "eval"
+    {
+        return Some(code);
+    }
+    let shell = command
+        .words
+        .iter()
+        .position(|word| is_shell(&word.value))?;
+    let (argument, word) = shell_argument(&command.words[shell + 1..])?;
+    (argument == Argument::Code).then_some(word)
+}
+
 /// The program and its arguments, without the keywords, variables and wrappers before them.
 fn unwrapped(command: &Command) -> &[Word] {
     let (mut words, mut wrapper) = (&command.words[..], "");

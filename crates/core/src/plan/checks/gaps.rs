@@ -18,7 +18,7 @@ use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
-        let mut gaps = ignored_negations(self.registry, task);
+        let mut gaps = ignored_negations(self.registry, &self.project.root, task);
         for item in &task.items {
             match item {
                 Item::All { action, members } => {

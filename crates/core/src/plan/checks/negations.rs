@@ -1,30 +1,55 @@
-//! Finds each `! command` of a check whose result the shell will ignore.
+//! Finds each check with a `! command`, or a list with `&&`, whose failure the shell will ignore.
 
-use banquet_sdk_tools::script::find_ignored_negation;
+use std::path::{Path, PathBuf};
+
+use banquet_sdk_tools::lookup::{files_in, shown};
+use banquet_sdk_tools::script::IgnoredFailure;
+use serde_json::Value;
 
 use crate::matrix::Instance;
-use crate::plan::command_text::posix_command;
+use crate::plan::command_text::{local_directory, posix_command};
 use crate::plan::task::Gap;
 use crate::plan::tree::{Action, Item, Step, StepNode, Task};
 use crate::registry::Registry;
 
-pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
-    let find = |action: &Action, member: Option<&Instance>, step: Option<&Step>| {
+pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -> Vec<Gap> {
+    let find_in_command = |action: &Action, member: Option<&Instance>, step: Option<&Step>| {
         let command = posix_command(registry, action, member, step)?;
-        find_ignored_negation(&command).map(|it| format!("`{it}`"))
+        IgnoredFailure::find_in_code(&command).or_else(|| {
+            let directory = root.join(local_directory(registry, action, member, step)?);
+            IgnoredFailure::find_in_called_scripts(&command, &directory, root)
+        })
+    };
+    let find = |action: &Action, member: Option<&Instance>, step: Option<&Step>| {
+        find_in_command(action, member, step).or_else(|| {
+            let member = member.filter(|_| action.form.runs_tests)?;
+            let files = list_test_files(root, task, member, step);
+            files
+                .iter()
+                .find_map(|file| IgnoredFailure::find_in_file(file))
+        })
     };
     let mut gaps = Vec::new();
-    let mut add = |path: &[usize], found: Option<String>| {
-        gaps.extend(found.map(|description| Gap::IgnoredNegation {
+    let mut add = |path: &[usize], found: Option<IgnoredFailure>, owner: Option<&str>| {
+        let Some(found) = found else {
+            return;
+        };
+        let file = found.file.map(|file| shown(&file, root));
+        let description = match file.as_deref().or(owner) {
+            Some(place) => format!("`{}` in {place}", found.text),
+            None => format!("`{}`", found.text),
+        };
+        gaps.push(Gap::IgnoredNegation {
             step: path.to_vec(),
             description,
-        }));
+            is_list: found.is_list,
+        });
     };
     for item in &task.items {
         match item {
             Item::All { action, members } if action.form.runs_tests => {
                 for member in members {
-                    add(&[], find(action, Some(member), None));
+                    add(&[], find(action, Some(member), None), None);
                 }
             }
             Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
@@ -33,7 +58,7 @@ pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
                     && !step.form().provisions
                 {
                     let member = task.member_of(step).map(AsRef::as_ref);
-                    add(path, find(&step.action, member, Some(step)));
+                    add(path, find(&step.action, member, Some(step)), None);
                 }
             }),
             _ => {}
@@ -47,8 +72,36 @@ pub(super) fn ignored_negations(registry: &Registry, task: &Task) -> Vec<Gap> {
     {
         if let Some(ready) = task.services.ready(member) {
             let found = find(&ready.action, Some(member), Some(ready));
-            add(&[], found.map(|it| format!("{it} in {}", ready.text)));
+            add(&[], found, Some(&ready.text));
         }
     }
     gaps
+}
+
+/// The files that the verifier has found, and the tests for Bats that its key `tests` names.
+fn list_test_files(
+    root: &Path,
+    task: &Task,
+    member: &Instance,
+    step: Option<&Step>,
+) -> Vec<PathBuf> {
+    let found = task.found_tests(&member.name, step);
+    let mut files = found.map(|found| found.files.clone()).unwrap_or_default();
+    let changed = step.map(|step| member.for_step(step));
+    let verifier = &changed.as_ref().unwrap_or(member).verifier;
+    let named = match verifier.section.values.get("tests") {
+        Some(Value::Array(paths)) => paths.as_slice(),
+        Some(path) => std::slice::from_ref(path),
+        None => &[],
+    };
+    let is_test = |name: &str| name.ends_with(".bats");
+    for name in named.iter().filter_map(Value::as_str) {
+        let path = root.join(name);
+        if path.is_dir() {
+            files.extend(files_in(&path, is_test).unwrap_or_default());
+        } else if is_test(name) {
+            files.push(path);
+        }
+    }
+    files
 }

@@ -93,7 +93,23 @@ fn warning_for_gap(gap: &Gap) -> WeakPass {
             format!("`{ignored}` of {instance} does not run, because `{winner}` is set too"),
             format!("Write `{winner}: null` beside `{ignored}`, or remove one of them."),
         ),
-        Gap::IgnoredNegation { step, description } => WeakPass::new(
+        Gap::IgnoredNegation {
+            step,
+            description,
+            is_list: true,
+        } => WeakPass::new(
+            WarningCode::IgnoredNegation,
+            step,
+            format!(
+                "the shell ignores a failure before the last `&&` of {description}, even with `set -e`"
+            ),
+            "Put each assertion on its own line, or add `|| exit 1`. For a condition, write `if`.",
+        ),
+        Gap::IgnoredNegation {
+            step,
+            description,
+            is_list: false,
+        } => WeakPass::new(
             WarningCode::IgnoredNegation,
             step,
             format!("the shell ignores the result of {description}, even with `set -e`"),
