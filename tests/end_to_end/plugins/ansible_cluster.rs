@@ -171,6 +171,51 @@ fn only_a_task_that_can_fail_tests_its_members() {
 
 #[test]
 #[ignore = "needs ansible, root, sandbox"]
+fn play_that_misses_its_hosts_is_reported() {
+    let steps = "  - create db db2\n  - converge db db2\n  - verify db db2\n";
+    let project = cluster(steps);
+    let config = project.read("kitchen.yml").replace("db1", "db");
+    let config = config.replace(
+        "  name: ansible\n",
+        "  name: ansible\n  inventory: [hosts.ini]\n",
+    );
+    let check = "  - assert: {that: true}\n";
+    let complete = ["all", "all:&db", "db:!db2", "db:db2", "mixed"];
+    let complete = complete.map(|hosts| play(hosts, check)).concat();
+    let project = project
+        .file("kitchen.yml", &config)
+        .file(
+            "hosts.ini",
+            "[own]\nreal ansible_connection=local\n[mixed]\nreal\ndb2\n",
+        )
+        .file("converge.yml", &complete)
+        .file("verify.yml", &complete);
+    project
+        .kitchen("test --gate")
+        .succeeds()
+        .prints_no("did not run on");
+
+    let add = "  - add_host: {name: added, groups: dyn, ansible_connection: local}\n";
+    let missing = ["dyn", "db2:own", "db"].map(|hosts| play(hosts, check));
+    let playbook = play("db2", &format!("{add}{check}")) + &missing.concat();
+    let ran = project
+        .file("converge.yml", &playbook)
+        .file("verify.yml", &playbook)
+        .kitchen("test --gate --destroy=always");
+    let output = ran.exits(10).prints("[tests-not-run]").transcript();
+    for (name, host) in [("dyn", "added"), ("db2:own", "real"), ("db", "db2")] {
+        for start in [
+            format!("warning: the play `{name}` of converge.yml"),
+            format!("the play `{name}` of verify.yml"),
+        ] {
+            let warning = format!("{start} did not run on {host}:");
+            assert!(output.contains(&warning), "{warning}\n{output}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs ansible, root, sandbox"]
 fn a_time_limit_ends_the_playbook() {
     let project = cluster("  - {step: converge db*, timeout: 3s}\n");
     let project = project.file("converge.yml", &play("db", "  - raw: sleep 3000\n"));

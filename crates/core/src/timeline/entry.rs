@@ -131,6 +131,11 @@ pub enum Observed {
     NotTested {
         member: String,
     },
+    /// A verifier has not run some of its tests.
+    TestsLeftOut {
+        message: String,
+        help: String,
+    },
     /// The driver could not prepare the image of this instance, and has used it as it is.
     NotPrepared {
         member: String,

@@ -10,6 +10,7 @@ import re
 import time
 from typing import Any
 
+from ansible.inventory.manager import split_host_pattern
 from ansible.plugins.callback import CallbackBase
 
 DOCUMENTATION = """
@@ -73,6 +74,38 @@ def was_deselected(task: Any, data: dict[str, Any]) -> bool:
     return any(is_false(it) or HOST_SELECTION.search(str(it)) for it in conditions)
 
 
+def match_hosts(inventory: Any, terms: list[str], *, ignore_limits: bool) -> set[str]:
+    hosts = inventory.get_hosts(terms, ignore_limits=ignore_limits, ignore_restrictions=True)
+    return {host.get_name() for host in hosts}
+
+
+def find_foreign_hosts(inventory: Any, terms: list[str], first_hosts: set[str]) -> set[str]:
+    """The hosts that a play asks for, but that the limit leaves out because they are not members.
+
+    A group of the user's inventory may have real hosts beside members. The members stand for them.
+    """
+    members = {name for name, host in inventory.hosts.items() if "kitchen_suite" in host.vars}
+    allowed = members | match_hosts(inventory, terms, ignore_limits=False)
+    left_out = match_hosts(inventory, terms, ignore_limits=True) - allowed
+    if not left_out:
+        return set()
+    foreign = left_out - first_hosts
+    for term in terms:
+        matched = match_hosts(inventory, [term], ignore_limits=True)
+        if not term.startswith(("!", "&")) and not matched & allowed:
+            foreign |= matched & left_out
+    return foreign
+
+
+def find_hidden_hosts(inventory: Any, terms: list[str], name: str) -> set[str]:
+    """The hosts that a play misses because Ansible takes `name` for a host, and not for the group."""
+    if name not in inventory.hosts or name not in inventory.groups:
+        return set()
+    # With a subscript, the name means the group.
+    as_group = [f"{term}[0:]" if term == name else term for term in terms]
+    return match_hosts(inventory, as_group, ignore_limits=False) - match_hosts(inventory, terms, ignore_limits=False)
+
+
 class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -92,15 +125,21 @@ class CallbackModule(CallbackBase):
         self._has_more_batches = False
         self._fatal_hosts: set[str] = set()
         self._ran_out_of_hosts = False
+        # The hosts before any `add_host`.
+        self._first_hosts: set[str] = set()
+        self._omissions: list[dict[str, Any]] = []
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         plays = playbook.get_plays()
         self._last_play_id = plays[-1]._uuid if plays else ""
+        if plays:
+            self._first_hosts = set(plays[0].get_variable_manager()._inventory.hosts)
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self._play = play
         self._batch = set()
         self._has_more_batches = bool(play.serial) or play._uuid != self._last_play_id
+        self._record_omissions(play)
 
     def v2_playbook_on_no_hosts_remaining(self) -> None:
         self._ran_out_of_hosts = True
@@ -138,7 +177,18 @@ class CallbackModule(CallbackBase):
             or (is_batch_lost and self._has_more_batches)
         )
         with open(os.environ["KITCHEN_ANSIBLE_REPORT"], "w", encoding="utf-8") as report:
-            json.dump({"tasks": self._tasks, "was_stopped": was_stopped}, report)
+            json.dump({"tasks": self._tasks, "was_stopped": was_stopped, "omissions": self._omissions}, report)
+
+    def _record_omissions(self, play: Any) -> None:
+        inventory = play.get_variable_manager()._inventory
+        terms = [str(term) for term in split_host_pattern(play.hosts)]
+        found: list[tuple[str | None, set[str]]] = [(None, find_foreign_hosts(inventory, terms, self._first_hosts))]
+        found += [(term, find_hidden_hosts(inventory, terms, term)) for term in terms]
+        for name, hosts in found:
+            omission = {"play": play.get_name().strip(), "hosts": sorted(hosts), "ambiguous_name": name}
+            # A play with `serial` starts once for each batch.
+            if hosts and omission not in self._omissions:
+                self._omissions.append(omission)
 
     def _mark_handled_failures(self, stats: Any) -> None:
         """Only the totals show that `rescue` or `ignore_unreachable` has handled a failure."""

@@ -69,17 +69,3 @@ fn connection(
     native.insert("ansible_connection".into(), json!("kitchen"));
     native
 }
-
-/// Roles that have the name of a suite and also other members. In `hosts:`, Ansible takes such a
-/// name for the suite alone.
-pub fn ambiguous_roles(peers: &[Peer]) -> Vec<&str> {
-    let is_ambiguous = |name: &&str| {
-        let mut others = peers.iter().filter(|peer| peer.suite != *name);
-        others.any(|peer| peer.roles.iter().any(|role| role == name))
-    };
-    peers
-        .iter()
-        .map(|peer| peer.suite.as_str())
-        .filter(is_ambiguous)
-        .collect()
-}

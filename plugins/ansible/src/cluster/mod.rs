@@ -126,6 +126,11 @@ impl BatchProvisioner for ClusterProvisioner {
             if report.as_ref().is_ok_and(|it| it.has_passed_over(suite)) {
                 cx.note("no play of the playbook is for this member").await;
             }
+            if let Ok(report) = &report {
+                for warning in report.converge_warnings(suite) {
+                    cx.note(warning).await;
+                }
+            }
             results.push(report.and_then(|report| {
                 let require_plays = cx.config::<ConvergeSettings>()?.require_plays;
                 report.converge_result(suite, require_plays)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
-use banquet_sdk_tools::cases::CHECKS_NOTHING;
+use banquet_sdk_tools::cases::{CHECKS_NOTHING, LEFT_OUT};
 use serde::Deserialize;
 
 /// Messages of Ansible that mean that a task is wrong, and not the host.
@@ -85,6 +85,45 @@ pub struct Results {
     tasks: Vec<Task>,
     /// Whether a failure ended the playbook for hosts that had not failed themselves.
     was_stopped: bool,
+    #[serde(default)]
+    omissions: Vec<Omission>,
+}
+
+/// A play that did not run on hosts for which it was written.
+#[derive(Debug, Deserialize)]
+struct Omission {
+    play: String,
+    hosts: Vec<String>,
+    /// The name in `hosts` that is both a suite and a role. Without one, the hosts are not members.
+    ambiguous_name: Option<String>,
+}
+
+impl Omission {
+    /// The reason and the remedy.
+    fn explain(&self, playbook: &str) -> (String, String) {
+        const MOST_LISTED_HOSTS: usize = 8;
+        let mut hosts = self.hosts[..self.hosts.len().min(MOST_LISTED_HOSTS)].join(", ");
+        if self.hosts.len() > MOST_LISTED_HOSTS {
+            hosts += ", …";
+        }
+        let fact = format!(
+            "the play `{}` of {playbook} did not run on {hosts}",
+            self.play
+        );
+        let Some(name) = &self.ambiguous_name else {
+            return (
+                format!("{fact}: plays run only on members and on localhost"),
+                "Make each host a suite, or reach it with `delegate_to` from a play for `localhost`.".into(),
+            );
+        };
+        let others = self.hosts.join(":!");
+        (
+            format!("{fact}: `{name}` is a suite and a role, and Ansible takes it for the suite"),
+            format!(
+                "In `hosts`, write `all:&{name}` for the role, or `{name}:!{others}` for the suite alone. Or rename one of them."
+            ),
+        )
+    }
 }
 
 /// One run of `ansible-playbook`.
@@ -165,6 +204,15 @@ impl Report {
         self.exit_code == 0 && !self.tasks().is_empty() && self.tasks_for(suite).next().is_none()
     }
 
+    /// A line for each play that missed hosts.
+    pub fn converge_warnings(&self, suite: &str) -> Vec<String> {
+        let describe = |omission: &Omission| {
+            let (reason, remedy) = omission.explain(&self.playbook);
+            format!("warning: {reason}. {remedy}")
+        };
+        self.omissions_for(suite).iter().map(describe).collect()
+    }
+
     pub fn converge_result(&self, suite: &str, require_plays: bool) -> Result<Converged> {
         let changed = self.tasks_for(suite).filter(|task| task.changed);
         let mut changed: Vec<String> = changed.map(|task| task.name.clone()).collect();
@@ -204,6 +252,13 @@ impl Report {
             return Err(Error::machine(task.describe_failure()));
         }
         let mut cases = self.list_cases(suite);
+        for omission in self.omissions_for(suite) {
+            let (reason, remedy) = omission.explain(&self.playbook);
+            cases.push(TestCase {
+                message: Some(format!("{LEFT_OUT}{reason}\n{remedy}")),
+                ..TestCase::new(format!("play {}", omission.play), CaseStatus::Skipped)
+            });
+        }
         if let Some(cause) = self.stopping_task().filter(|_| failure.is_none()) {
             let case = cause.to_case();
             cases.push(TestCase {
@@ -286,6 +341,14 @@ impl Report {
             .as_ref()
             .filter(|results| results.was_stopped)?;
         results.tasks.iter().rfind(|task| task.has_failed())
+    }
+
+    /// They concern the whole run, so only its first member reports them.
+    fn omissions_for(&self, suite: &str) -> &[Omission] {
+        match (&self.results, self.members.first()) {
+            (Some(results), Some(first)) if first == suite => &results.omissions,
+            _ => &[],
+        }
     }
 
     fn tasks(&self) -> &[Task] {

@@ -95,11 +95,6 @@ impl Run<'_> {
         let sockets = Scratch::for_sockets(&cx.kitchen_dir, SOCKET_NAME_BYTES)?;
         let socket = sockets.path().join("kitchen");
         self.write_files(&stage, &settings, batch)?;
-        for role in inventory::ambiguous_roles(&cx.peers.0) {
-            let note =
-                format!("`{role}` is a suite and a role: `hosts: {role}` means only the suite");
-            batch.output.note(note).await;
-        }
 
         let mut words = vec![program.display().to_string()];
         words.extend(self.arguments(stage.path(), &settings)?);

@@ -5,6 +5,7 @@ use banquet_sdk_tools::lookup::{Lookup, shown};
 
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::event::NO_TEST;
+use crate::outcome::plugins::explain_left_out;
 use crate::step::*;
 use crate::steps::checks::reports::check_cases;
 use crate::timeline::Observed;
@@ -132,6 +133,12 @@ async fn report_cases(
         if !is_cancelled || case.status != CaseStatus::Failed {
             report_case(machine, case.clone()).await;
         }
+    }
+    for (message, help) in cases.iter().filter_map(explain_left_out) {
+        machine.evidence().record(Observed::TestsLeftOut {
+            message: message.into(),
+            help: help.into(),
+        });
     }
     if cases.iter().all(|it| it.status == CaseStatus::Skipped) {
         if !has_batch_tests {

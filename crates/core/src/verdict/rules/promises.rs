@@ -27,6 +27,12 @@ pub(super) fn unkept_promises(evidence: &Evidence) -> Vec<WeakPass> {
             format!("{member} was verified, but no test that can fail ran for it"),
             "Check the groups and conditions that choose its tests. If it needs none, leave it out of the step, or write `allow_empty: true`.",
         )),
+        Observed::TestsLeftOut { message, help } => Some(WeakPass::new(
+            WarningCode::TestsNotRun,
+            step,
+            message.clone(),
+            help,
+        )),
         Observed::NotPrepared { member, reason } => Some(WeakPass::new(
             WarningCode::NotPrepared,
             step,
