@@ -104,6 +104,11 @@ pub fn on_windows(settings: &Settings, flavour: &Flavour, root: &str) -> Option<
     Some(powershell::script(include_str!("install.ps1"), &parameters))
 }
 
+/// Whether the kitchen installs the product if it is missing.
+pub fn is_wanted(settings: &Settings, flavour: &Flavour) -> bool {
+    wanted(settings, flavour).is_some()
+}
+
 /// Whether the product is installed by the script of Chef or Cinc.
 pub fn uses_makers_script(settings: &Settings, flavour: &Flavour) -> bool {
     wanted(settings, flavour).is_some()

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use banquet_sdk::{Context, Error};
+use banquet_sdk::{Context, Error, Shell};
 use banquet_sdk_tools::tool::local_path;
 
 use crate::config_rb::has_interpolation;
@@ -18,6 +18,7 @@ pub fn collect(cx: &Context, settings: &Settings, flavour: &Flavour) -> Vec<Erro
         ignored_attributes(settings, flavour),
         chef_19_as_omnibus(settings, flavour),
         computed_cookbook_name(cx, settings, flavour),
+        install_options_on_windows(cx, settings, flavour),
         workstation_proxy(cx, settings),
         interpolation(cx, "client_rb"),
         interpolation(cx, "solo_rb"),
@@ -55,6 +56,31 @@ fn chef_19_as_omnibus(settings: &Settings, flavour: &Flavour) -> Option<Error> {
         Error::config("/product_version", message)
             .hint("Set `product_name: chef-ice`, and a licence key in CHEF_LICENSE_KEY.")
     })
+}
+
+/// `-P PRODUCT` is the only option that the kitchen reads itself.
+fn install_options_on_windows(
+    cx: &Context,
+    settings: &Settings,
+    flavour: &Flavour,
+) -> Option<Error> {
+    let options = settings.chef_omnibus_install_options.as_deref()?;
+    let words: Vec<&str> = options.split_whitespace().collect();
+    if settings.shell != Shell::PowerShell
+        || matches!(words[..], [] | ["-P", _])
+        || !install::is_wanted(settings, flavour)
+    {
+        return None;
+    }
+    let key = [
+        "cinc_omnibus_install_options",
+        "chef_omnibus_install_options",
+    ]
+    .into_iter()
+    .find(|key| cx.section.values.contains_key(*key))?;
+    let message = format!("on Windows, `{key}` has no effect, except for `-P PRODUCT`");
+    let hint = "Use `product_name`, `product_version`, `channel` or `download_url`.";
+    Some(Error::config(format!("/{key}"), message).hint(hint))
 }
 
 fn computed_cookbook_name(cx: &Context, settings: &Settings, flavour: &Flavour) -> Option<Error> {

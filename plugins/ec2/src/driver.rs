@@ -59,6 +59,14 @@ impl Driver for Ec2 {
         Settings::of(cx).map(drop)
     }
 
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        // `check` reports invalid settings.
+        match cx.config::<Unneeded>() {
+            Ok(unneeded) => unneeded.warnings(),
+            Err(_) => Vec::new(),
+        }
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             power: vec![Power::Stop, Power::Start, Power::Kill, Power::Reboot],

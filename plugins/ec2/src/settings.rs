@@ -138,6 +138,23 @@ pub struct Unneeded {
 }
 
 impl Unneeded {
+    /// Keys whose value asks for something that does not happen.
+    pub fn warnings(&self) -> Vec<Error> {
+        let mut warnings = Vec::new();
+        if banquet_sdk::lenient::as_bool(&self.delete_on_termination) == Some(false) {
+            let message = "`delete_on_termination: false` has no effect here, and keeps no disk";
+            let hint = "Set it below `ebs`, in the disk's entry of `block_device_mappings`.";
+            warnings.push(Error::config("/delete_on_termination", message).hint(hint));
+        }
+        if !self.block_duration_minutes.is_null() {
+            let message =
+                "`block_duration_minutes` has no effect: EC2 can end a spot machine at any time";
+            let hint = "Remove it. For a machine that EC2 does not end, also remove `spot_price`.";
+            warnings.push(Error::config("/block_duration_minutes", message).hint(hint));
+        }
+        warnings
+    }
+
     /// What must not be ignored in silence.
     fn refuse(&self) -> Result<()> {
         let tunnel = |command| {
@@ -315,6 +332,19 @@ pub mod tests {
         assert_eq!(settings.interface, Some(Interface::PrivateDns));
         assert!(!settings.own_group());
         assert_eq!(settings.patience(), Duration::from_secs(300));
+    }
+
+    #[test]
+    fn ignored_keys_are_warned_about() {
+        for (values, count) in [
+            (json!({}), 0),
+            (json!({"delete_on_termination": true}), 0),
+            (json!({"delete_on_termination": false}), 1),
+            (json!({"block_duration_minutes": 60}), 1),
+        ] {
+            let unneeded: Unneeded = serde_json::from_value(values).unwrap();
+            assert_eq!(unneeded.warnings().len(), count);
+        }
     }
 
     #[test]

@@ -134,6 +134,25 @@ async fn nodes_lets_a_later_instance_find_an_earlier_one() {
 }
 
 #[test]
+fn install_options_are_warned_about_on_windows() {
+    let bench = Bench::new();
+    for (shell, options, strategy, count) in [
+        ("powershell", "-d cache", "once", 1),
+        ("powershell", "-P chefdk", "once", 0),
+        ("powershell", "-d cache", "skip", 0),
+        ("bourne", "-d cache", "once", 0),
+    ] {
+        let values = json!({
+            "chef_omnibus_install_options": options, "install_strategy": strategy, "config_path": "none.rb",
+        });
+        let mut cx = bench.cx("web", None, values);
+        cx.platform.shell = shell.into();
+        let warnings = chef("chef_infra").warnings(&cx);
+        assert_eq!(warnings.len(), count, "{shell} {options}: {warnings:?}");
+    }
+}
+
+#[test]
 fn settings_without_their_expected_effect_are_warned_about() {
     let bench = Bench::new().file("proxy.rb", "ftp_proxy 'http://proxy.example'\n");
     let keys = |name: &str, mut values: Value| -> Vec<String> {
