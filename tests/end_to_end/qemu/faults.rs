@@ -116,6 +116,20 @@ snapshot refused"#;
 
 #[test]
 #[ignore = "needs qemu"]
+fn fill_with_free_space_is_ineffective_if_root_writes() {
+    require("qemu");
+    let steps = "
+{step: fill a, path: /srv, free: 1MB, for: 1ms}
+{step: exec a, command: 'exec 3>/srv/data; setsid sleep 600 </dev/null >/dev/null 2>&1 &'}
+{step: fill a, path: /srv, free: 1MB, for: 1ms}";
+    let ran = pair(&json!({"boot_cache": false}), steps).kitchen("test");
+    ran.succeeds()
+        .prints("[fault-ineffective]: step 3: `fill a` on a-vm: root writes to /srv")
+        .prints_no("[fault-ineffective]: step 1");
+}
+
+#[test]
+#[ignore = "needs qemu"]
 fn fill_also_stops_root_and_a_guest_that_switches_itself_off_is_not_waited_for() {
     require("qemu");
     let steps = "

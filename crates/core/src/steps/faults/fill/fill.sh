@@ -23,7 +23,41 @@ fill() {
     # df can be wrong, as on a file system that compresses, so a write decides.
     [ "$2" != 0 ] || ! head -c 16777216 /dev/urandom >>".$1" 2>/dev/null ||
         miss "$PWD still takes writes, although df shows it as full" 'Use a file system without compression, such as ext4 or tmpfs.'
+    case $2:$4 in
+    [1-9]*:ext[234])
+        # The reserve of df includes blocks that even root cannot use, so a write decides.
+        if [ "$reserve" -gt "$2" ] && is_written_only_by_root "$9" && has_room "$1" $(($2 * 2 + 131072)); then
+            miss "root writes to $PWD, and can still use the blocks that $4 reserves for it" \
+                "Remove \`free\`, run the service as another user, or remove the reserve with \`tune2fs -m 0 $3\`."
+        fi
+        ;;
+    esac
 }
+
+# Whether only root writes to the disk that is mounted at $1. The system's own services write to the
+# root disk too, so there only the current directory counts, and no logs.
+is_written_only_by_root() {
+    place=$1
+    [ "$place" != / ] || place=$(pwd -P)
+    # shellcheck disable=SC2012 # The permissions of a link show whether its file is open for writing.
+    case $(ls -l /proc/[0-9]*/fd 2>/dev/null | awk -v place=" -> ${place%/}/" '
+        /^\/proc/ { status = $0; sub(/fd:$/, "status", status) }
+        /^l.w/ && index($0, place) && !/ -> \/(dev|proc|run|sys|var\/log)\// {
+            while ((getline < status) > 0) if ($1 == "Uid:") print ($5 == 0 ? "root" : "other")
+            close(status)
+        }') in
+    *other*) return 1 ;;
+    *root*) return 0 ;;
+    esac
+    # No file is open now, so the permissions decide.
+    [ -z "$(find "$1" -xdev ! -type l \( ! -user 0 -o -perm -002 -o -perm -020 ! -group 0 \) 2>/dev/null | head -n 1)" ]
+}
+
+# Whether $2 more bytes fit. The file has no name, so nothing remains after a crash.
+has_room() (
+    exec 3>".$1.probe" && rm ".$1.probe" || exit
+    fallocate -l "$2" /proc/self/fd/3 || head -c "$2" /dev/zero >&3
+) 2>/dev/null
 
 confirm_fill() {
     [ -e "$2/.$1" ] ||
