@@ -89,7 +89,8 @@ fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
 fn old_address_stays_dead_across_commands_without_a_route() {
     require("compose");
     require("root");
-    let project = without_route(in_two_networks(3, NOTE_ADDRESSES), "");
+    let project = in_two_networks(3, NOTE_ADDRESSES).env("BANQUET_HOST_HELPER", "off");
+    let project = without_route(project, "");
     project.kitchen("test --destroy=never").succeeds();
     let check = OLD_ARE_DEAD.replace("FIXED", "");
     let run = |step: &str| {

@@ -155,6 +155,71 @@ fn helpers(project: &Project) -> Vec<String> {
     names.lines().map(String::from).collect()
 }
 
+/// Converges without a route, calls `between`, and returns the networks of the helpers that the other
+/// steps use to reach the members.
+fn networks_of_helpers(project: Project, between: impl FnOnce(&Project)) -> Vec<String> {
+    let project = without_route(project, "");
+    project.kitchen("converge").succeeds();
+    between(&project);
+    let running = project.start("test --from 2").until("waited2");
+    let format = "--format={{.HostConfig.NetworkMode}}";
+    let networks = helpers(&project)
+        .iter()
+        .map(|name| ask_docker(&["inspect", format, name]).trim().to_owned())
+        .filter(|network| !network.starts_with("container:"))
+        .collect();
+    project.write("go", "");
+    running.wait().succeeds();
+    project.kitchen("destroy").succeeds();
+    assert_nothing_is_left(&project);
+    networks
+}
+
+const WAIT_THEN_HOLD: &str = "
+  - converge web app
+  - {step: wait web, port: 8080, timeout: 20s}
+  - {step: run, command: 'echo waited$((1+1)); until test -e go; do sleep 0.1; done', timeout: 2m}";
+
+fn is_cluster_network(name: &str) -> bool {
+    name.starts_with("banquet-")
+}
+
+#[test]
+#[ignore = "needs docker, nftables, root"]
+fn helper_stays_out_of_the_cluster_network_unless_the_host_is_forbidden() {
+    require_docker();
+    assert_eq!(
+        networks_of_helpers(pair("", WAIT_THEN_HOLD), |_| {}),
+        ["host"]
+    );
+
+    let forbidden = pair("", WAIT_THEN_HOLD).env("BANQUET_HOST_HELPER", "off");
+    let networks = networks_of_helpers(forbidden, |_| {});
+    assert!(
+        matches!(&networks[..], [name] if is_cluster_network(name)),
+        "{networks:?}"
+    );
+}
+
+#[test]
+#[ignore = "needs docker, nftables, root"]
+fn helper_joins_the_cluster_network_if_the_host_does_not_reach_it() {
+    require_docker();
+    // Each member drops its answers to the gateway, which is the engine's machine.
+    let driver = "cap_add: [NET_ADMIN]";
+    let networks = networks_of_helpers(pair(driver, WAIT_THEN_HOLD), |project| {
+        let block = r#"set -- $(ip route show 0.0.0.0/0); ip route add blackhole "$3""#;
+        for member in ["web", "app"] {
+            let state = project.read(&format!(".kitchen/{member}-linux.yml"));
+            ask_docker(&["exec", container_id(&state), "sh", "-ec", block]);
+        }
+    });
+    assert!(
+        networks.iter().any(|name| is_cluster_network(name)),
+        "{networks:?}"
+    );
+}
+
 #[test]
 #[ignore = "needs docker, nftables, root"]
 fn a_published_port_without_a_listener_fails_the_wait() {

@@ -267,6 +267,11 @@ pub fn network_id(container: &ContainerInspectResponse) -> Option<String> {
     attachment(container, None)?.1.network_id.clone()
 }
 
+/// The container's MAC address on that network.
+pub fn mac_address(container: &ContainerInspectResponse) -> Option<&str> {
+    attachment(container, None)?.1.mac_address.as_deref()
+}
+
 fn address_of(endpoint: &EndpointSettings) -> Option<&String> {
     [&endpoint.ip_address, &endpoint.global_ipv6_address]
         .into_iter()

@@ -26,15 +26,21 @@ pub struct Starter<'a> {
 }
 
 impl Starter<'_> {
-    pub async fn make(
+    pub async fn make(&self, spec: Spec, state: &mut State, saved: Option<&Saved>) -> Result<()> {
+        spec.check()?;
+        self.engine.note(state);
+        let container = self.bring_up(spec, state, saved);
+        let (result, ()) = join(container, self.start_host_helper_early()).await;
+        result
+    }
+
+    async fn bring_up(
         &self,
         mut spec: Spec,
         state: &mut State,
         saved: Option<&Saved>,
     ) -> Result<()> {
         let (engine, cx) = (self.engine, self.cx);
-        spec.check()?;
-        engine.note(state);
         let known = find::noted(engine, cx, state).await?;
         let known = known.filter(|found| container::status(found) != Status::Absent);
         let ran = |found: &ContainerInspectResponse| {
@@ -48,10 +54,9 @@ impl Starter<'_> {
                     chef_container::bring_chef(engine, &self.shared.images, cx, &mut spec, state)
                         .await?;
                 }
-                let making = self
-                    .shared
-                    .make_container(engine, cx, &mut spec, state, saved);
-                join(making, self.import_helper_early()).await.0?
+                self.shared
+                    .make_container(engine, cx, &mut spec, state, saved)
+                    .await?
             }
         };
         state.set(ID, id.clone());
@@ -76,19 +81,14 @@ impl Starter<'_> {
         Ok(())
     }
 
-    /// Saves time without a route. The helper's users report a failure.
+    /// Saves time without a route.
     ///
-    /// The helper itself must start after the members. It would take a lower address, and once it has
+    /// A network helper must start after the members. It would take a lower address, and once it has
     /// exited, the engine would move the next member that restarts there.
-    async fn import_helper_early(&self) {
+    async fn start_host_helper_early(&self) {
         let (engine, identity) = (self.engine, &self.cx.identity);
         if identity.cluster.is_some() && reach::expects_helper(engine).await {
-            let _ = self
-                .shared
-                .reach
-                .helpers
-                .ensure_image(engine, identity)
-                .await;
+            self.shared.reach.helpers.try_host(engine, identity).await;
         }
     }
 

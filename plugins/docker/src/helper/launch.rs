@@ -17,6 +17,8 @@ use crate::networks::network;
 /// Where a helper runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Site {
+    /// In the network stack of the engine's machine, without capabilities.
+    Host,
     /// On the network of this name, with an address of its own.
     Network(String),
     /// In the network stack of a container.
@@ -60,7 +62,7 @@ pub async fn launch(
     interruption: Interruption,
 ) -> Result<Session> {
     let owner = match site {
-        Site::Network(_) => image::owner(identity),
+        Site::Host | Site::Network(_) => image::owner(identity),
         Site::Member { .. } => identity.clone(),
     };
     let body = ContainerCreateBody {
@@ -142,6 +144,7 @@ pub fn base_config() -> HostConfig {
 pub fn host_config(site: &Site) -> HostConfig {
     let mut config = base_config();
     match site {
+        Site::Host => config.network_mode = Some("host".into()),
         Site::Network(name) => config.network_mode = Some(name.clone()),
         Site::Member {
             id,

@@ -1,9 +1,9 @@
 //! Helper containers, which run the static program of `banquet-helper`.
 //!
-//! A network helper joins the network of a cluster, and connects to members for a workstation
-//! without a route. A member's helper shares the network stack and the hosts file of one member.
-//! Both start at their first use and exit with this process, because their input ends. The other
-//! kinds are in `task`.
+//! The host helper connects to members for a workstation without a route. If it cannot reach them,
+//! a network helper joins their network instead. A member's helper shares the network stack and
+//! the hosts file of one member. All three exit with this process, because their input ends. The
+//! other kinds are in `task`.
 
 mod cleanup;
 mod image;

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use banquet_sdk::{Identity, Result};
@@ -12,6 +13,9 @@ use super::launch::{Site, launch, new_name, run, start};
 use super::session::{Interruption, Session};
 use super::task::Task;
 use crate::engine::client::{Engine, lock};
+
+/// With the value `off`, no helper uses the network of the engine's machine.
+const HOST_HELPER_VARIABLE: &str = "BANQUET_HOST_HELPER";
 
 #[derive(Debug, Default)]
 pub struct Helpers {
@@ -26,10 +30,13 @@ struct Owner {
     /// The processors of engines, by address. Held while the image is imported.
     architectures: tokio::sync::Mutex<HashMap<String, String>>,
     interruption: Interruption,
+    is_host_refused: AtomicBool,
 }
 
 #[derive(Debug, PartialEq, Eq, Hash)]
 enum Key {
+    /// The engine's address.
+    Host(String),
     /// The engine's address and the network.
     Network(String, String),
     Instance(String),
@@ -53,6 +60,7 @@ impl Helpers {
     ) -> Result<Arc<Session>> {
         let owner = self.owner(identity);
         let key = match &site {
+            Site::Host => Key::Host(engine.endpoint.host.clone()),
             Site::Network(name) => Key::Network(engine.endpoint.host.clone(), name.clone()),
             Site::Member { .. } => Key::Instance(identity.instance.clone()),
         };
@@ -73,6 +81,21 @@ impl Helpers {
             kept: Some(session.clone()),
         };
         Ok(session)
+    }
+
+    /// The helper in the network stack of the engine's machine, unless that is forbidden. A policy
+    /// or user namespaces can forbid it. The helper that replaces it reports any other failure.
+    pub async fn try_host(&self, engine: &Engine, identity: &Identity) -> Option<Arc<Session>> {
+        let owner = self.owner(identity);
+        let is_off = std::env::var(HOST_HELPER_VARIABLE).is_ok_and(|value| value == "off");
+        if is_off || owner.is_host_refused.load(Ordering::Relaxed) {
+            return None;
+        }
+        let helper = self.get(engine, identity, Site::Host).await.ok();
+        if helper.is_none() {
+            owner.is_host_refused.store(true, Ordering::Relaxed);
+        }
+        helper
     }
 
     /// Starts a helper of the instance that only the caller uses.
@@ -124,11 +147,11 @@ impl Helpers {
         image::ensure(engine, identity, architecture).await
     }
 
-    /// Lets the instance's helper and those of its networks exit as soon as nobody uses them.
+    /// Lets the instance's helper and the shared ones exit as soon as nobody uses them.
     pub fn release(&self, identity: &Identity) {
         let own = Key::Instance(identity.instance.clone());
         for (key, slot) in &*lock(&self.owner(identity).slots) {
-            if (matches!(key, Key::Network(..)) || *key == own)
+            if (matches!(key, Key::Host(_) | Key::Network(..)) || *key == own)
                 && let Ok(mut slot) = slot.try_lock()
             {
                 slot.kept = None;

@@ -3,6 +3,7 @@
 pub(crate) mod addresses;
 pub(crate) mod attach;
 pub(crate) mod attachment;
+mod host_route;
 pub(crate) mod links;
 pub(crate) mod namespace;
 pub(crate) mod network;

@@ -20,7 +20,7 @@ use crate::containers::{container, find};
 use crate::engine::client::{Engine, lock};
 use crate::engine::errors::gone;
 use crate::helper::{Helpers, Session, Site};
-use crate::networks::{namespace, network};
+use crate::networks::{host_route, namespace, network};
 
 /// How long the kernel of a container may take to refuse a connection.
 const PROBE: Duration = Duration::from_millis(400);
@@ -44,6 +44,8 @@ pub struct Reach {
     pub helpers: Helpers,
     /// By the id of the network, or of a container without an address.
     paths: Mutex<HashMap<String, Arc<OnceCell<Path>>>>,
+    /// Whether the host helper reaches the containers of a network, by its id.
+    host_routes: Mutex<HashMap<String, Arc<OnceCell<bool>>>>,
     /// The containers as their monitors last saw them, by instance.
     last_seen: Mutex<HashMap<String, ContainerInspectResponse>>,
 }
@@ -101,7 +103,7 @@ impl Reach {
 }
 
 /// Whether the engine's default bridge is in another network stack, so that a helper will be needed.
-/// This only decides how early its image is imported: the path is still measured.
+/// This only decides how early it starts: the path is still measured.
 pub async fn expects_helper(engine: &Engine) -> bool {
     let default = network::inspect(engine, "bridge").await.ok();
     let bridge = default.and_then(|it| it.options?.remove("com.docker.network.bridge.name"));
@@ -141,7 +143,32 @@ impl Destination<'_> {
 
     /// The helper from which the container is reached without a route.
     pub async fn helper_beside(&self) -> Result<Arc<Session>> {
-        self.helper(Site::beside(&self.container)).await
+        if self.has_host_route().await {
+            self.helper(Site::Host).await
+        } else {
+            self.helper(Site::beside(&self.container)).await
+        }
+    }
+
+    /// Whether the host helper reaches the container's network. It is measured once.
+    async fn has_host_route(&self) -> bool {
+        let Some(network) = container::network_id(&self.container) else {
+            return false;
+        };
+        let cell = lock(&self.reach.host_routes)
+            .entry(network)
+            .or_default()
+            .clone();
+        let measure = || async {
+            let helpers = &self.reach.helpers;
+            match helpers.try_host(self.engine, self.identity).await {
+                Some(helper) => {
+                    host_route::reaches(helper, &self.container, CLOSED_PORT, PROBE).await
+                }
+                None => false,
+            }
+        };
+        *cell.get_or_init(measure).await
     }
 
     /// The helper in the container's own network stack.
@@ -219,7 +246,7 @@ impl Destination<'_> {
     }
 
     async fn measure_with_helper(&self) -> Result<Path> {
-        let helper = self.helper_beside().await?;
+        let helper = self.helper(Site::beside(&self.container)).await?;
         let found = find::inspect(self.engine, helper.container()).await?;
         let address = address(&found.ok_or_else(gone)?);
         let greeting: [u8; 16] = rand::random();
