@@ -43,9 +43,10 @@ check_pages() {
     done
 }
 
-# usage: check_readme [OPTION_OF_MINIMAL…]. The suite `packages` runs the README's `cargo install`.
+# usage: check_readme [OPTION_OF_MINIMAL…]. The suite `packages` runs the README's `cargo install`, and the
+# suite `pages` its examples.
 check_readme() {
-    .ci/minimal "$@" env EXCEPT='^cargo install ' .ci/readme-commands README.md
+    .ci/minimal "$@" env EXCEPT='^(cargo install|kitchen) ' .ci/readme-commands README.md
 }
 
 run_quick() {

@@ -304,38 +304,6 @@ fn the_example_of_changes_works_as_it_stands() {
     ran.prints("hello from the data");
 }
 
-#[test]
-#[ignore = "needs python3, sandbox, user-sandbox"]
-fn the_readme_example_finds_its_bug_and_passes_with_the_fix() {
-    require("sandbox");
-    require("user-sandbox");
-    require("python3");
-    let (blocks, prose) = split(&text(Path::new("README.md")));
-    let first = |info: &str| blocks.iter().find(|block| block.info == info).expect(info);
-    let example = &first("yaml").text;
-    // The sandboxes of an ordinary user have no route from the workstation.
-    let project = |config: &str| {
-        Project::new()
-            .file("kitchen.yml", config)
-            .as_ordinary_user()
-    };
-
-    let failed = project(example).kitchen("test").exits(10);
-    let number = Regex::new(r"\d+").expect("a pattern");
-    let printed = format!("{}{}", failed.out, failed.err);
-    let without_numbers = number.replace_all(&printed, "N");
-    for line in first("text").text.lines() {
-        let shown = number.replace_all(line.trim_end_matches('…').trim(), "N");
-        assert!(without_numbers.contains(&*shown), "{line} in {printed}");
-    }
-
-    let (bug, fix) = ("/srv/web.lock", "/run/web.lock");
-    assert!(prose.contains(bug) && prose.contains(fix));
-    project(&example.replace(bug, fix))
-        .kitchen("test --gate")
-        .succeeds();
-}
-
 /// CI has no Jenkins, but it runs the `sh` blocks of the page.
 #[test]
 fn the_tutorial_runs_each_command_of_its_jenkinsfile() {

@@ -10,6 +10,7 @@ pub(crate) mod docs;
 pub(crate) mod handover;
 pub(crate) mod hello;
 pub(crate) mod messages;
+mod readme;
 pub(crate) mod reuse;
 pub(crate) mod shells;
 pub(crate) mod snapshots;
