@@ -48,7 +48,7 @@ pub const TECHNOLOGIES: [&str; 28] = [
 pub struct Excerpts {
     /// The text of docs/reference/exit-codes.md.
     pub exit_codes: String,
-    /// The meaning of each warning code, from docs/reference/verdict.md.
+    /// The meaning of each warning code, from docs/guides/gate-warnings.md.
     pub warnings: BTreeMap<String, String>,
     /// The YAML blocks of each plugin's README, by technology.
     pub examples: BTreeMap<String, Vec<String>>,
@@ -71,19 +71,16 @@ impl Excerpts {
         Ok(Self {
             exit_codes: std::fs::read_to_string(root.join("docs/reference/exit-codes.md"))?,
             warnings: read_warnings(&std::fs::read_to_string(
-                root.join("docs/reference/verdict.md"),
+                root.join("docs/guides/gate-warnings.md"),
             )?),
             examples,
         })
     }
 }
 
-/// Reads the section "Warning codes". Each code is a heading, and the next paragraph is its meaning.
+/// Each code is a heading, and the next paragraph is its meaning.
 fn read_warnings(page: &str) -> BTreeMap<String, String> {
-    let section = page
-        .split("\n## ")
-        .find(|it| it.starts_with("Warning codes"));
-    let entries = section.unwrap_or_default().split("\n### `").skip(1);
+    let entries = page.split("\n### `").skip(1);
     entries
         .filter_map(|entry| {
             let (code, rest) = entry.split_once('`')?;

@@ -1,4 +1,4 @@
-//! A short piece of what `cargo run -p banquet-chaos` does at length: docs/guides/leftovers.md.
+//! A short piece of what `cargo run -p banquet-chaos` does at length: docs/design/reliability.md.
 #![cfg(target_os = "linux")]
 
 use std::os::unix::fs::PermissionsExt;
