@@ -6,7 +6,7 @@ pub(crate) struct Heal;
 
 impl Declare for Heal {
     const FORM: Form = Form {
-        meaning: "Undoes all faults but those of power, or those of these members.",
+        meaning: "Undoes the faults of these members, or else of all. Faults of power stay.",
         example: "- partition web1 | db\n- {step: verify web1, expect_failure: true}   # web1 must use db\n- heal\n- verify web1",
         syntax: Syntax::Groups(Sides::AtMostOne),
         sets_faults: false,
