@@ -14,13 +14,14 @@ pub const LEGEND: &str = "An answer in capitals is a finding. The outage is the 
 const QUESTIONS: [(&str, &str); 6] = [
     ("rollback", "go back"),
     ("forward", "go forward again"),
-    ("redeploy", "restart a new replica"),
+    (REDEPLOY, "restart a new replica"),
     ("waiting-jobs", "upgrade with waiting jobs"),
     ("slow-migration", "upgrade with a slow migration"),
     (INTERRUPTION, "interrupt the migration"),
 ];
 const INTERRUPTION: &str = "interrupted-migration";
 const MIXED: &str = "mixed";
+const REDEPLOY: &str = "redeploy";
 const IN_TURN: &str = "upgrade in turn";
 
 pub struct Row<'a> {
@@ -54,7 +55,7 @@ pub fn describe_title(upgrade: &Upgrade) -> String {
     format!("How to deploy over {}", upgrade.from)
 }
 
-/// One line for the members that have the same changes.
+/// One line for the members that have the same changes, and one for those that have none.
 pub fn describe_changes(upgrade: &Upgrade) -> Vec<String> {
     let mut groups: BTreeMap<&Vec<String>, Vec<String>> = BTreeMap::new();
     for (member, changes) in &upgrade.changes {
@@ -63,7 +64,19 @@ pub fn describe_changes(upgrade: &Upgrade) -> Vec<String> {
     let describe = |(changes, members): (&Vec<String>, Vec<String>)| {
         format!("{}: {}", list(&members), changes.join(", "))
     };
-    groups.into_iter().map(describe).collect()
+    let mut lines: Vec<String> = groups.into_iter().map(describe).collect();
+    if !upgrade.unchanged.is_empty() {
+        // All are named, because the user looks for one that should have changed.
+        lines.push(format!("{}: no change", upgrade.unchanged.join(", ")));
+    }
+    if !upgrade.unversioned_images.is_empty() {
+        let images: Vec<String> = upgrade.unversioned_images.iter().cloned().collect();
+        lines.push(format!(
+            "A tag such as `latest` means the same image in both releases, so no upgrade of {} was tested. To test one, give each release its own tag.",
+            images.join(", ")
+        ));
+    }
+    lines
 }
 
 /// The kitchen restarts more services than Compose does, and its answers rest on that.
@@ -130,12 +143,14 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
 fn explain_gap(results: &Exploration, fault: &str) -> &'static str {
     let gaps = &results.not_covered;
     let has_fault = |name: &String| name.split(' ').next() == Some(fault);
+    // No other experiment follows a `redeploy` on its machines.
+    let can_explain = |name: &String| has_fault(name) || !name.starts_with(REDEPLOY);
     if gaps.not_run.iter().any(has_fault) {
         "the run has ended before it"
-    } else if gaps.unsupported.is_empty() {
-        "an experiment before it has failed"
-    } else {
+    } else if gaps.unsupported.keys().any(can_explain) {
         "see what was not covered"
+    } else {
+        "an experiment before it has failed"
     }
 }
 
@@ -192,5 +207,35 @@ fn describe_outage(outage: Option<f64>) -> String {
         Some(seconds) if seconds > 0.0 => format!("outage {seconds:.1}s"),
         Some(_) => "no outage".into(),
         None => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn unchanged_members_are_named_with_their_unversioned_images() {
+        let keys = json!({"changes": {"web": ["environment"]}, "unchanged": ["api", "db"]});
+        let mut upgrade: Upgrade = from_value(keys).unwrap();
+        assert_eq!(
+            describe_changes(&upgrade),
+            ["web: environment", "api, db: no change"]
+        );
+        upgrade.unversioned_images.insert("app:latest".into());
+        assert!(describe_changes(&upgrade)[2].contains("no upgrade of app:latest was tested"));
+    }
+
+    #[test]
+    fn gap_of_a_redeploy_does_not_explain_another_experiment() {
+        let mut results = Exploration::default();
+        let gaps = &mut results.not_covered.unsupported;
+        gaps.insert("redeploy app with an open request".into(), String::new());
+        assert_eq!(
+            explain_gap(&results, "forward"),
+            "an experiment before it has failed"
+        );
     }
 }

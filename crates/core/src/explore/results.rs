@@ -172,6 +172,10 @@ pub struct Upgrade {
     pub from: String,
     /// By suite. It lacks the members that stay as they are.
     pub changes: BTreeMap<String, Vec<String>>,
+    /// The suites that stay as they are.
+    pub unchanged: Vec<String>,
+    /// The images of those suites whose tags name no version, like `latest`.
+    pub unversioned_images: BTreeSet<String>,
     /// How long the check failed or hung when all members moved at once.
     pub outage: Option<f64>,
     pub orders: Vec<Order>,

@@ -105,6 +105,10 @@ pub struct Service {
     /// Its `depends_on`.
     #[serde(default)]
     pub dependencies: Vec<Dependency>,
+    /// Its image, if the project does not build it and its tag names no version, like `latest`.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unversioned_image: Option<String>,
 }
 
 /// An entry of `depends_on`.
@@ -290,8 +294,23 @@ impl Service {
             engine_sockets: find_engine_sockets(service),
             host_names: find_host_names(service, model),
             dependencies: read_dependencies(service),
+            unversioned_image: find_unversioned_image(service, model),
         })
     }
+}
+
+fn find_unversioned_image(service: &Value, model: &Value) -> Option<String> {
+    let image = service["image"].as_str()?;
+    let is_built = entries(&model["services"])
+        .any(|(_, other)| other["image"] == image && !other["build"].is_null());
+    // The port of a registry comes before the last slash. A digest counts as a version.
+    let (_, tag) = image
+        .rsplit('/')
+        .next()?
+        .split_once(':')
+        .unwrap_or_default();
+    let has_version = tag.contains(|letter: char| letter.is_ascii_digit());
+    (!is_built && !has_version).then(|| image.into())
 }
 
 fn read_dependencies(service: &Value) -> Vec<Dependency> {
@@ -349,6 +368,25 @@ mod tests {
         let members: Vec<_> = outline.members().map(|(_, member)| member).collect();
         assert_eq!(members, ["a-1", "a-2", "b", "d"]);
         assert_eq!(outline.service_of("a-2").unwrap().name, "a");
+    }
+
+    #[test]
+    fn image_is_unversioned_unless_it_has_a_number_or_is_built() {
+        for (image, is_unversioned) in [
+            ("app:latest", true),
+            ("s3", true),
+            ("registry:5000/app:main", true),
+            ("registry:5000/app", true),
+            ("postgres:16-alpine", false),
+            ("app@sha256:0a1b", false),
+            ("built", false),
+        ] {
+            let services = json!({"a": {"image": image}, "b": {"image": "built", "build": {}}});
+            let found = outline(&services).unwrap().services[0]
+                .unversioned_image
+                .is_some();
+            assert_eq!(found, is_unversioned, "{image}");
+        }
     }
 
     #[test]

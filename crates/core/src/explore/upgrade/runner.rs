@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 use super::confirmation::Confirmation;
 use super::judge::{find_doubt, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
-use super::promises::UPGRADE;
+use super::promises::{REDEPLOY, UPGRADE};
 use super::series::{Planner, Program, Series, is_enforced};
 use super::stage::{Author, Hold, Stage};
 use crate::event::{Cause, Failure};
@@ -20,6 +20,8 @@ use crate::explore::lab::copy::{Condition, Lab, Observation};
 use crate::explore::lab::output::Shapes;
 use crate::explore::results::{Trial, Upgrade};
 use crate::explore::shared::{Shared, Update};
+
+const NO_SERVER_TO_DELAY: &str = "the replicas were not seen to call a server whose answers could be delayed, so only a request that is slow by itself meets a stop";
 
 struct Runner<'a> {
     shared: &'a Shared<'a>,
@@ -181,6 +183,15 @@ impl<'a> Runner<'a> {
         let old_check = seen.trace.repetitions(Phase::Return);
         let mut results = self.shared.results.borrow_mut();
         let upgrade = results.upgrade.get_or_insert_default();
+        let suites = stack.members().map(|member| member.suite.clone());
+        upgrade.unchanged = suites
+            .filter(|suite| !changes.contains_key(suite))
+            .collect();
+        upgrade.unversioned_images = upgrade
+            .unchanged
+            .iter()
+            .filter_map(|suite| stack.outline.service_of(suite)?.unversioned_image.clone())
+            .collect();
         upgrade.changes = changes;
         upgrade.needs_new_check = old_check.is_some_and(|runs| runs.failures == runs.runs);
         drop(results);
@@ -304,7 +315,7 @@ impl<'a> Runner<'a> {
         let Some(reason) = reason else {
             return Ok(None);
         };
-        self.add_unsupported(format!("{} with an open request", stage.name()), reason);
+        self.add_unsupported(stage.name_held_stops(), reason);
         Ok(Some(hold.fallback.clone()))
     }
 
@@ -467,6 +478,13 @@ impl<'a> Runner<'a> {
         }
         if has_failed {
             self.dead_ends.borrow_mut().insert(name.clone());
+        }
+        if stage.fault == REDEPLOY && stage.hold.is_none() {
+            // The fallback of a hold has its own reason.
+            let gaps = &mut shared.results.borrow_mut().not_covered;
+            gaps.unsupported
+                .entry(stage.name_held_stops())
+                .or_insert_with(|| NO_SERVER_TO_DELAY.into());
         }
         let trial = summarize(stage, seen);
         let is_broken = !trial.broken.is_empty();

@@ -83,6 +83,11 @@ impl Stage {
         format!("{} {}", self.fault, self.target)
     }
 
+    /// The name under which its held stops are listed if they are not covered.
+    pub fn name_held_stops(&self) -> String {
+        format!("{} with an open request", self.name())
+    }
+
     /// Its parts, or else itself.
     pub fn list_experiments(&self) -> &[Self] {
         if self.parts.is_empty() {
