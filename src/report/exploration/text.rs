@@ -149,8 +149,8 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     // The lines of a cluster that only waits say nothing.
     if finding.severity() == Severity::Damage {
         lines.extend(finding.logs.iter().map(|line| format!("  {line}")));
-        lines.extend(Some(finding.hint.clone()).filter(|hint| !hint.is_empty()));
     }
+    lines.extend(finding.hint.lines().map(String::from));
     let experiments: Vec<String> = finding
         .shown_by
         .keys()
@@ -208,4 +208,23 @@ fn align(rows: &[Vec<String>]) -> Vec<String> {
             .collect()
     };
     rows.iter().map(pad).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn delay_shows_its_hint_but_no_logs() {
+        let finding = from_value(json!({
+            "rule": "recovers", "severity": "delay", "members": ["db"], "fault": "stop",
+            "reproducer": "a.yml", "confirmed": true, "message": "It is slow.",
+            "hint": "It was overloaded.", "logs": ["db | waiting"],
+            "accept": "", "shown_by": {}, "causes": [],
+        }));
+        let lines = describe_finding(&finding.unwrap(), "kitchen");
+        assert_eq!(lines[0], "It was overloaded.");
+    }
 }

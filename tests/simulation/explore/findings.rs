@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use banquet_core::run::Cause;
+use kitchen::report::Format;
 
 use super::{
-    NO_RESTART, NO_VOLUME, OLD_ADDRESS, assert_found, describe, names, project,
+    NO_FAILOVER, NO_RESTART, NO_VOLUME, OLD_ADDRESS, assert_found, describe, names, project,
     project_with_backends,
 };
 
@@ -184,4 +185,36 @@ fn accepted_finding_does_not_hide_another() {
     assert_eq!((known.cause(), known.accepted.len()), (None, 1));
     let new = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
     assert_eq!(describe(&new.findings), ["recovers recreate db"]);
+}
+
+#[test]
+fn damage_after_recreate_names_the_exec_that_was_not_repeated() {
+    let settings = "only: db, fail_fast: true, rules: {recovers: 2s}";
+    let mut sim = project(settings, &[NO_VOLUME]);
+    assert_eq!(
+        describe(&sim.explore(|_| {}).findings),
+        ["recovers recreate db"]
+    );
+    sim.assert_reports(
+        Format::Terminal,
+        "`recreate` repeats converges, but not `exec db`.",
+    );
+
+    let results = project(settings, &[NO_RESTART]).explore(|_| {});
+    assert!(!results.findings[0].hint.contains("exec"));
+}
+
+#[test]
+fn missing_failover_mentions_shards_only_if_the_replicas_were_inferred() {
+    for (replicas, is_inferred) in [("", true), ("replicas: {app: [app1, app2]}", false)] {
+        let settings = format!("only: app, fail_fast: true, damage_after: 30s, {replicas}");
+        let mut sim = project(&settings, &[NO_FAILOVER]);
+        assert_eq!(
+            describe(&sim.explore(|_| {}).findings),
+            ["fails-over stop app1"]
+        );
+        let report = sim.report(Format::Terminal);
+        let caveat = "inferred that app1, app2 are replicas. If they are shards";
+        assert_eq!(report.contains(caveat), is_inferred, "{report}");
+    }
 }

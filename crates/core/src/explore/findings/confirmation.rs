@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::caveats::list_caveats;
 use super::judge::{Symptom, find_symptoms};
 use super::register::{Register, Suspicion};
 use super::variants::{
@@ -258,6 +259,16 @@ impl Confirmation<'_> {
         if finding.hint.is_empty() {
             finding.hint = self.describe_milder(experiment, &symptom);
         }
+        let shared = self.register.shared;
+        let map = &shared.results.borrow().map;
+        finding.add_caveats(list_caveats(
+            shared.stack,
+            map,
+            experiment,
+            earlier,
+            &symptom,
+            &seen,
+        ));
         self.best = Some((finding, lines));
         Ok(true)
     }

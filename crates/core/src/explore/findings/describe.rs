@@ -10,7 +10,7 @@ use crate::explore::hash::hash;
 use crate::explore::lab::copy::Observation;
 use crate::explore::lab::output::Shapes;
 use crate::explore::lab::template::DIRECTORY;
-use crate::explore::results::{Delay, Evidence, Finding};
+use crate::explore::results::{Delay, Evidence, Finding, Severity};
 use crate::explore::scenarios::NEW_ADDRESS;
 use crate::explore::stack::Stack;
 use crate::timeline::work::ProblemKind;
@@ -76,7 +76,7 @@ impl Describer<'_> {
             confirmed: false,
             message: format!("{}{prelude}", breach.message),
             hint: self
-                .find_missing_start(experiment)
+                .find_missing_start(experiment, symptom)
                 .or(advice.map(String::from))
                 .unwrap_or_default(),
             logs: error.chain(new_lines.quote_for_finding(&members)).collect(),
@@ -141,8 +141,11 @@ impl Describer<'_> {
         }
     }
 
-    fn find_missing_start(&self, experiment: &Experiment) -> Option<String> {
-        if experiment.scenario.effect != Effect::SwitchesOff {
+    fn find_missing_start(&self, experiment: &Experiment, symptom: &Symptom) -> Option<String> {
+        // After a delay, the service has come back.
+        if experiment.scenario.effect != Effect::SwitchesOff
+            || symptom.breach.severity == Severity::Delay
+        {
             return None;
         }
         let mut hit = experiment

@@ -2,8 +2,10 @@
 //!
 //! `judge` applies the rules to a run, and `describe` makes a suspicion of each breach. The `register` drops
 //! those that `merge` explains by a known finding, and keeps the others until a copy is free. The
-//! `confirmation` then tries their `variants` on new machines. `contract` first rules out a mistake in `--read`.
+//! `confirmation` then tries their `variants` on new machines, and adds the `caveats`. `contract` first rules out a
+//! mistake in `--read`.
 
+pub(super) mod caveats;
 pub(super) mod confirmation;
 pub(super) mod contract;
 pub(super) mod describe;

@@ -1,4 +1,5 @@
-//! Decides how many copies run for `--concurrency=auto`, from the measured load and memory.
+//! Decides how many copies run for `--concurrency=auto`, from the measured load and memory, and notices an overload
+//! during a run.
 
 use std::time::Duration;
 
@@ -51,6 +52,51 @@ impl Reading {
             available_memory: kibibytes << 10,
         })
     }
+
+    /// The share of the time in which the processors were busy.
+    fn load_since(&self, earlier: &Self) -> f64 {
+        let busy = self.busy_ticks.saturating_sub(earlier.busy_ticks);
+        let all = self.all_ticks.saturating_sub(earlier.all_ticks);
+        busy as f64 / all.max(1) as f64
+    }
+}
+
+/// The time for which the workstation was overloaded during one run.
+#[derive(Default)]
+pub(in crate::explore) struct LoadMeter {
+    /// The counters follow the real clock, even if that of the run is simulated.
+    last: Option<(Reading, std::time::Instant)>,
+    overloaded: Duration,
+    run_time: Duration,
+}
+
+impl LoadMeter {
+    /// Call it when the run begins, after each [`SAMPLE_TIME`], and when it ends.
+    pub fn sample(&mut self, run_time: Duration) {
+        if let Some(reading) = Reading::take() {
+            self.add_reading(reading, std::time::Instant::now(), run_time);
+        }
+    }
+
+    fn add_reading(&mut self, reading: Reading, now: std::time::Instant, run_time: Duration) {
+        if let Some((last, then)) = self.last.replace((reading, now))
+            && reading.load_since(&last) >= OVERLOAD
+        {
+            self.overloaded += now - then;
+        }
+        self.run_time = run_time;
+    }
+
+    /// A caveat for a finding about time. A start keeps the processors busy by itself, so a short overload gets none.
+    pub fn describe_overload(&self) -> Option<String> {
+        (self.overloaded > self.run_time / 2).then(|| {
+            format!(
+                "The workstation was overloaded for {}s of the {}s of this test, which can explain the time. Run the reproducer again with less load.",
+                self.overloaded.min(self.run_time).as_secs(),
+                self.run_time.as_secs()
+            )
+        })
+    }
 }
 
 pub(in crate::explore) struct Capacity {
@@ -85,9 +131,7 @@ impl Capacity {
 
     /// Adds or removes at most one copy.
     pub fn update(&mut self, reading: Reading) {
-        let busy = reading.busy_ticks.saturating_sub(self.last.busy_ticks);
-        let all = reading.all_ticks.saturating_sub(self.last.all_ticks);
-        let load = busy as f64 / all.max(1) as f64;
+        let load = reading.load_since(&self.last);
         self.last = reading;
         self.overloaded_samples = if load >= OVERLOAD {
             self.overloaded_samples + 1
@@ -145,6 +189,31 @@ mod tests {
         assert_eq!(settle(20, 100, 64), 1);
         assert_eq!(settle(1, 0, 64), MAX_COPIES);
         assert_eq!(settle(1, 0, 5), 3);
+    }
+
+    /// The caveat of a run whose samples have these loads.
+    fn describe_run(percents: &[u64]) -> Option<String> {
+        let mut reading = Reading::parse("cpu  0 0 0 0 0", "MemAvailable: 1 kB").unwrap();
+        let began = std::time::Instant::now();
+        let mut run_time = Duration::ZERO;
+        let mut meter = LoadMeter::default();
+        meter.add_reading(reading, began, run_time);
+        for percent in percents {
+            reading.busy_ticks += percent;
+            reading.all_ticks += 100;
+            run_time += SAMPLE_TIME;
+            meter.add_reading(reading, began + run_time, run_time);
+        }
+        meter.describe_overload()
+    }
+
+    #[test]
+    fn only_an_overload_for_most_of_a_run_is_a_caveat() {
+        let caveat = describe_run(&[100, 98, 60, 100]).unwrap();
+        assert!(caveat.contains("overloaded for 12s of the 16s"), "{caveat}");
+        assert_eq!(describe_run(&[100, 20, 20, 20]), None);
+        assert_eq!(describe_run(&[90, 90, 90, 90]), None);
+        assert_eq!(describe_run(&[]), None);
     }
 
     #[test]

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::Stream;
-use tokio::time::{Instant, interval_at};
+use tokio::time::{Instant, interval, interval_at};
 use tokio_util::sync::CancellationToken;
 
+use super::capacity::{LoadMeter, SAMPLE_TIME};
 use super::output::{Output, WORKSTATION};
 use super::template::Layout;
 use super::trace::Trace;
@@ -62,6 +63,7 @@ pub(in crate::explore) struct Observation {
     pub subject: String,
     pub trace: Trace,
     pub output: Output,
+    pub load: LoadMeter,
 }
 
 /// A test that nothing keeps from running.
@@ -278,6 +280,7 @@ impl<'a> Lab<'a> {
             subject,
             trace,
             output: Output::default(),
+            load: LoadMeter::default(),
         };
         let (sender, entries) = std::sync::mpsc::channel();
         let mut control = shared.options.control.clone();
@@ -297,6 +300,7 @@ impl<'a> Lab<'a> {
         let mut activity = Activity::default();
         let mut has_ended = false;
         let mut reminders = interval_at(started + REMINDER, REMINDER);
+        let mut load_samples = interval(SAMPLE_TIME);
         while !has_ended || !events.is_empty() {
             tokio::select! {
                 biased;
@@ -309,8 +313,10 @@ impl<'a> Lab<'a> {
                 }
                 _ = &mut run, if !has_ended => has_ended = true,
                 _ = reminders.tick() => shared.remind(name, started.elapsed(), &activity.describe()),
+                _ = load_samples.tick() => seen.load.sample(started.elapsed()),
             }
         }
+        seen.load.sample(started.elapsed());
         seen.trace.entries = entries.try_iter().collect();
         for (_, report) in seen.trace.work_reports() {
             shared.add_read_sizes(&report.most_lines);

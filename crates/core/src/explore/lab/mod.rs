@@ -2,7 +2,7 @@
 //!
 //! The `template` makes a kitchen file of a script, without its `secrets` if that is a reproducer. A `copy` runs it,
 //! the `record` stores the run, and the `trace` and `output` keep what the rules and findings need. `capacity`
-//! decides how many copies run.
+//! decides how many copies run, and measures the load.
 
 pub(super) mod capacity;
 pub(super) mod copy;

@@ -3,8 +3,11 @@
 use banquet_sdk_tools::files::remove_if_exists;
 
 use super::judge::{describe, find_doubt};
+use super::promises::REDEPLOY;
 use super::stage::{Author, Stage};
 use crate::event::{Cause, Failure};
+use crate::explore::experiments::script::Phase;
+use crate::explore::findings::caveats::find_inferred_replicas;
 use crate::explore::lab::copy::{Lab, Observation};
 use crate::explore::lab::output::Shapes;
 use crate::explore::results::Finding;
@@ -92,6 +95,7 @@ impl Confirmation<'_> {
         let shared = self.shared;
         let mut finding = describe(&self.author, test, seen, self.usual_lines);
         finding.confirmed = true;
+        finding.add_caveats(self.find_caveat(test, seen));
         finding.absorb(suspicion);
         self.withdraw(suspicion);
         if finding.reproducer != suspicion.reproducer {
@@ -111,6 +115,18 @@ impl Confirmation<'_> {
             shared.ending.cancel();
         }
         Ok(())
+    }
+
+    fn find_caveat(&self, test: &Stage, seen: &Observation) -> Option<String> {
+        match seen.trace.last_phase() {
+            Phase::Fault if test.fault == REDEPLOY => {
+                let map = &self.shared.results.borrow().map;
+                find_inferred_replicas(self.shared.stack, map, &test.members)
+            }
+            // The check did not pass in time.
+            Phase::Recovery => seen.load.describe_overload(),
+            _ => None,
+        }
     }
 
     /// Returns whether a known finding has the test of `new`.
