@@ -130,3 +130,26 @@ fn a_failing_script_that_another_program_starts_does_not_pass() {
             .complains("cannot run the script t/x.sh");
     }
 }
+
+#[ignore_without("bash")]
+#[test]
+fn misread_script_outside_of_a_check_gives_a_warning() {
+    let command = "'find t -type f | xargs -n1 bash'";
+    let warning = "the script t/x.sh has CRLF line ends";
+    for (top, step) in [
+        (
+            String::new(),
+            format!("{{step: wait a, command: {command}}}"),
+        ),
+        (
+            format!("lifecycle: {{post_converge: [{command}]}}"),
+            "sleep 1ms".into(),
+        ),
+    ] {
+        let project = project(&format!("driver: exec\nprovisioner: dummy\n{top}"), &step);
+        project.write("t/x.sh", "set -e\r\nfalse\r\necho done\r\n");
+        project.kitchen("test").succeeds().prints(warning);
+        project.write("t/x.sh", "set -e\necho done\n");
+        project.kitchen("test").succeeds().prints_no(warning);
+    }
+}

@@ -12,6 +12,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
 use crate::run::members::member::Member;
+use crate::run::observers::misread_script;
 
 /// Masks secrets in all that it sends.
 #[derive(Clone, Copy)]
@@ -45,6 +46,14 @@ impl<'a> ReportService<'a> {
     pub async fn warn(self, message: String) {
         self.send(|place| EventKind::Warned { place, message })
             .await;
+    }
+
+    /// For the `output` of a command that was not printed.
+    pub async fn warn_of_misread_script(self, output: &str) {
+        let script = output.lines().find_map(misread_script::find_script);
+        if let Some(script) = script {
+            self.warn(misread_script::warning(script)).await;
+        }
     }
 
     /// For a problem that outlasts the step.

@@ -1,6 +1,7 @@
 //! The one way out for events: in order, with back-pressure, secrets masked.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Line, Output, Stream};
@@ -13,6 +14,7 @@ use crate::matrix::WeakPass;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
+use crate::run::observers::misread_script;
 
 /// Takes what happened. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -182,6 +184,7 @@ pub(crate) struct Printed {
     seams: Arc<Seams>,
     mistake: Option<LineWatcher>,
     misread: Option<LineWatcher>,
+    has_warned_of_script: Arc<AtomicBool>,
     captured: Option<Captured>,
 }
 
@@ -193,8 +196,23 @@ impl Printed {
             seams: Arc::default(),
             mistake: scope.mistake.clone(),
             misread: scope.misread.clone(),
+            has_warned_of_script: Arc::default(),
             captured: scope.captured.clone(),
         }
+    }
+
+    /// A check fails by a misread script. Other work gets one warning.
+    fn watch_scripts(&self, line: &str) -> Option<EventKind> {
+        if let Some(misread) = &self.misread {
+            misread.inspect_line(line);
+            return None;
+        }
+        let script = misread_script::find_script(line)?;
+        let is_first = !self.has_warned_of_script.swap(true, Ordering::Relaxed);
+        is_first.then(|| EventKind::Warned {
+            place: self.place.clone(),
+            message: misread_script::warning(script),
+        })
     }
 }
 
@@ -237,9 +255,7 @@ impl Output for Printed {
         if let (Some(captured), Stream::Out | Stream::Err) = (&self.captured, line.stream) {
             captured.add_line(&line.text);
         }
-        if let Some(misread) = &self.misread {
-            misread.inspect_line(&line.text);
-        }
+        let warning = self.watch_scripts(&line.text);
         let line = self.seams.line(&self.sink.secrets, line);
         self.sink
             .send(EventKind::Printed {
@@ -248,5 +264,8 @@ impl Output for Printed {
                 text: line.text,
             })
             .await;
+        if let Some(warning) = warning {
+            self.sink.send(warning).await;
+        }
     }
 }

@@ -16,12 +16,20 @@ const COMPLAINTS: [&str; 6] = [
     "\r: numeric argument required",
 ];
 
+const HINT: &str = "Save the script as UTF-8 without a byte order mark, with LF line ends.";
+
+/// For work that is not a check, and may have succeeded in spite of the script.
+pub(crate) fn warning(script: &str) -> String {
+    format!(
+        "the script {script} has CRLF line ends or a byte order mark, so it can pass although it should fail. {HINT}"
+    )
+}
+
 /// The failure for a misread script. It is not a verdict, so `expect_failure` does not accept it.
 pub(crate) fn failure(script: &str) -> Failure {
     let message =
         format!("cannot run the script {script}: it has CRLF line ends or a byte order mark");
-    Failure::new(Cause::Verify, message)
-        .hint("Save the script as UTF-8 without a byte order mark, with LF line ends.")
+    Failure::new(Cause::Verify, message).hint(HINT)
 }
 
 /// The script in a shell's message `SCRIPT: line 3: …`, if the message shows that it was misread.

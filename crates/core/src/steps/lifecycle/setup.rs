@@ -36,11 +36,9 @@ impl Execute for Setup {
     }
 
     async fn perform(&self, machine: &Machine<'_>, state: &mut State) -> Result<(), Failure> {
-        let scope = &machine.scope.for_check();
-        let machine = &machine.within(scope);
         let mut call = VerifierCall::prepare(machine, state).await?;
         let connection = machine.lifecycle().connect_for_verifier(state).await?;
-        call.start_timeout(scope);
+        call.start_timeout(machine.scope);
         let result = call.verifier.setup(&call.cx, &*connection, state).await;
         result.map_err(|error| verifier_failure(error, &call.cx))
     }

@@ -450,6 +450,9 @@ impl Waiter<'_> {
             .await
             .map_err(|error| Failure::of(Cause::Verify, error))?;
         let (out, err) = text.into_parts();
+        if status.success() {
+            self.cx.report().warn_of_misread_script(&err).await;
+        }
         Ok((status, out, err))
     }
 }
