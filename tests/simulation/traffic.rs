@@ -193,3 +193,19 @@ fn service_may_use_the_link_between_two_checks() {
         "{step: exec a, command: curl b}",
     ]);
 }
+
+#[test]
+fn fault_that_may_have_changed_no_packet_is_named() {
+    let run = |fault| project(&[fault, "{step: exec a, command: curl b}"]).kitchen("test --gate");
+    let note = "has changed none with a chance of";
+    run("{step: drop b, percent: 1}").succeeds().prints(note);
+    run("{step: duplicate a, percent: 1}")
+        .succeeds()
+        .prints(note);
+    run("{step: duplicate a, percent: 99}")
+        .succeeds()
+        .prints_no(note);
+    run("{step: reorder a, percent: 99}")
+        .succeeds()
+        .prints("not measured: whether packets were close enough");
+}

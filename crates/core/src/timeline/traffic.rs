@@ -133,6 +133,9 @@ pub struct FaultProperties {
     pub is_tcp_only: bool,
     /// Whether it is a command of the workstation, which can act on anything.
     pub is_unconfined: bool,
+    /// The chance that it acts on a packet, if that is below 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub percent: Option<f64>,
 }
 
 /// A command of the workstation beside services whose host ports do not lead to the cluster.

@@ -50,6 +50,23 @@ impl LinkEffect {
         self.delay.is_some() || self.filter.is_some_and(|it| it != Filter::Dns)
     }
 
+    /// The percentage of the packets that it acts on, unless these are all.
+    pub fn chance(&self) -> Option<f64> {
+        let percent = match (self.filter, self.filter_action()) {
+            (
+                Some(
+                    Filter::Duplicate(percent)
+                    | Filter::Reorder(percent)
+                    | Filter::Corrupt(percent),
+                ),
+                _,
+            )
+            | (_, Some(Effect::Lose(percent))) => percent,
+            _ => return None,
+        };
+        (percent < 100.0).then_some(percent)
+    }
+
     /// A reason and a help, if its settings leave all packets as they are.
     pub fn explain_futility(&self) -> Option<(&'static str, &'static str)> {
         matches!(self.filter, Some(Filter::Reorder(100.0..))).then_some((

@@ -339,6 +339,7 @@ pub(crate) fn fault_set(
         is_momentary: persistence == Persistence::Momentary,
         is_one_way: fault.is_one_way(),
         is_tcp_only: effect.filter_action() == Some(Effect::Reset),
+        percent: effect.chance(),
         ports: effect.ports,
         is_unconfined: broken.impact() == Impact::At(Site::Workstation),
         ..FaultProperties::default()

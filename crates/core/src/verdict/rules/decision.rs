@@ -4,7 +4,8 @@ use indexmap::IndexSet;
 
 use super::evidence::Evidence;
 use super::{
-    availability, expected_failure, facts, faults, local_tests, members, plan, promises, stalls,
+    availability, chance, expected_failure, facts, faults, local_tests, members, plan, promises,
+    stalls,
 };
 use crate::event::Cause;
 use crate::event::wording::GATE_REFUSAL;
@@ -56,7 +57,12 @@ pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
         warnings = count,
         "decided: {result}"
     );
-    let notes = [members.notes, describe_gaps(evidence, &faults.assumed)].concat();
+    let notes = [
+        members.notes,
+        describe_gaps(evidence, &faults.assumed),
+        chance::describe_doubtful_faults(evidence),
+    ]
+    .concat();
     Decision {
         warnings,
         notes,

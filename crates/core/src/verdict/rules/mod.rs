@@ -5,6 +5,7 @@
 //! which every report and the exit code are made. [`judge`] applies the same rules to a caller's [`Evidence`].
 
 mod availability;
+mod chance;
 mod contact;
 mod decision;
 pub(crate) mod evidence;
