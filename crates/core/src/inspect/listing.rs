@@ -226,7 +226,7 @@ impl<'a> Lister<'a> {
             Ok(Some(Err(error))) => return unreadable(&error),
             Err(error) => return unreadable(error),
         };
-        self.outdated.compare(instance, &state);
+        self.outdated.compare(instance, &state, &self.project.root);
         let text = |key: &str| {
             let text = state.get(key).and_then(Value::as_str);
             text.filter(|it| !it.is_empty()).map(str::to_owned)

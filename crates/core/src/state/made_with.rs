@@ -1,6 +1,7 @@
 //! The driver's settings with which a machine was made, so that later commands notice a change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use serde_json::{Map, Value};
 
@@ -14,7 +15,11 @@ pub(crate) const KEY: &str = "made_with";
 /// A digest notices a change, but is too short to reveal a secret.
 const DIGITS: usize = 4;
 
-pub(crate) fn digests(instance: &Instance) -> String {
+/// Stands in place of a key, for the digest of the file that the setting `dockerfile` names.
+const DOCKERFILE: &str = "the text of the Dockerfile";
+
+/// `root` is the project's directory.
+pub(crate) fn digests(instance: &Instance, root: &Path) -> String {
     let mut digests = Vec::new();
     for (key, value) in &instance.driver.section.values {
         if value.is_null() {
@@ -25,7 +30,17 @@ pub(crate) fn digests(instance: &Instance) -> String {
         let hash = blake3::hash(sorted.to_string().as_bytes()).to_hex();
         digests.push(format!("{}/{key}", &hash[..DIGITS]));
     }
+    if let Some(text) = read_dockerfile(instance, root) {
+        let hash = blake3::hash(&text).to_hex();
+        digests.push(format!("{}/{DOCKERFILE}", &hash[..DIGITS]));
+    }
     digests.join(",")
+}
+
+fn read_dockerfile(instance: &Instance, root: &Path) -> Option<Vec<u8>> {
+    let path = root.join(instance.driver.section.values.get("dockerfile")?.as_str()?);
+    // Reading a pipe could block.
+    path.is_file().then(|| std::fs::read(path).ok())?
 }
 
 /// The machines whose settings have changed, by their cluster or else by their own name.
@@ -40,8 +55,8 @@ struct Changes {
 
 impl Outdated {
     /// Adds `instance` if its `state` has other settings. States of earlier releases have none.
-    pub fn compare(&mut self, instance: &Instance, state: &Map<String, Value>) {
-        let keys = changed_keys(instance, state);
+    pub fn compare(&mut self, instance: &Instance, state: &Map<String, Value>, root: &Path) {
+        let keys = changed_keys(instance, state, root);
         if keys.is_empty() {
             return;
         }
@@ -71,19 +86,22 @@ impl Outdated {
     }
 }
 
-fn changed_keys(instance: &Instance, state: &Map<String, Value>) -> Vec<String> {
+fn changed_keys(instance: &Instance, state: &Map<String, Value>, root: &Path) -> Vec<String> {
     if Maker::of(state).is_some_and(|maker| maker.driver != instance.driver.name) {
         return vec!["name".into()];
     }
     let Some(stored) = state.get(KEY).and_then(Value::as_str) else {
         return Vec::new();
     };
-    let current = digests(instance);
+    let current = digests(instance, root);
+    // States of earlier releases lack this digest.
+    let knows_dockerfile = stored.contains(DOCKERFILE);
     let stored: BTreeSet<&str> = stored.split(',').collect();
     let current: BTreeSet<&str> = current.split(',').collect();
     stored
         .symmetric_difference(&current)
         .filter_map(|entry| entry.split_once('/'))
+        .filter(|(_, key)| knows_dockerfile || *key != DOCKERFILE)
         .map(|(_, key)| key.to_owned())
         .collect()
 }

@@ -238,7 +238,8 @@ pub(crate) async fn restore(
         let mut state = member.state();
         state.remove(SAVED_ADDRESS);
         if job.driver_of(member)?.as_services().is_none() {
-            state.set(made_with::KEY, made_with::digests(&member.instance));
+            let root = &job.run.kitchen.project.root;
+            state.set(made_with::KEY, made_with::digests(&member.instance, root));
         }
         state.set("last_action", &*saved.last_action);
         state.set("last_error", serde_json::Value::Null);

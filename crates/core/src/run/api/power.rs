@@ -105,7 +105,7 @@ impl FaultTarget<'_> {
                 scope,
             )
             .await?;
-            recreation::mark_replaced(member)?;
+            recreation::mark_replaced(self.machine.job, member)?;
             Box::pin(restarts::track_new_service(job, member, scope)).await?;
             if !moves {
                 return Ok(());

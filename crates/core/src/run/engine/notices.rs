@@ -15,7 +15,11 @@ pub(super) async fn warn_of_changed_settings(job: &Job<'_>) {
     let mut outdated = Outdated::default();
     for instance in job.task.subject.members() {
         if let Some(member) = job.members.named(&instance.name) {
-            outdated.compare(instance, member.state().values());
+            outdated.compare(
+                instance,
+                member.state().values(),
+                &job.run.kitchen.project.root,
+            );
         }
     }
     for message in outdated.messages() {

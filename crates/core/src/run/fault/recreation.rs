@@ -70,11 +70,12 @@ pub(in crate::run) fn begin(
     Ok(state.checkpoint()?)
 }
 
-pub(in crate::run) fn mark_replaced(member: &Member) -> Result<(), Failure> {
+pub(in crate::run) fn mark_replaced(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
     let mut state = member.state_for_fault();
     state.remove(NEEDS_MACHINE);
     if state.get(made_with::KEY).is_some() {
-        state.set(made_with::KEY, made_with::digests(&member.instance));
+        let root = &job.run.kitchen.project.root;
+        state.set(made_with::KEY, made_with::digests(&member.instance, root));
     }
     Ok(state.checkpoint()?)
 }

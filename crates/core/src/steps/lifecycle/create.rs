@@ -141,7 +141,8 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
     // A converge applies the new settings of services and modules.
     let keeps_settings = !is_service && driver.as_modules().is_none() && !machine.is_workstation();
     if keeps_settings && !machine.member.lives() {
-        state.set(made_with::KEY, made_with::digests(&machine.member.instance));
+        let digests = made_with::digests(&machine.member.instance, &cx.root);
+        state.set(made_with::KEY, digests);
     }
     for (key, value) in state.values() {
         if let Some(value) = value.as_str() {
