@@ -245,3 +245,17 @@ fn service_gets_time_to_come_back_after_a_partition() {
     .prints("is not back yet")
     .prints_no("member-down");
 }
+
+#[test]
+fn restart_during_a_test_is_named() {
+    let note = "b stopped listening on 80, and listened again";
+    let test = "{step: verify b, sleep: 8}";
+    project("later 7 service stop; later 9 service start", &[test])
+        .kitchen("test --gate")
+        .succeeds()
+        .prints(note);
+    project("'true'", &[test])
+        .kitchen("test --gate")
+        .succeeds()
+        .prints_no(note);
+}

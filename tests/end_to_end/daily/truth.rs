@@ -116,3 +116,40 @@ fn verify_names_a_failed_converge_until_one_passes() {
     project.kitchen("converge").succeeds();
     project.kitchen("verify").succeeds().prints_no(warning);
 }
+
+#[test]
+fn changed_dockerfile_is_named_until_the_machine_is_renewed() {
+    let config = "driver: {name: dummy, dockerfile: Dockerfile}\nprovisioner: dummy\nplatforms: [{name: p}]\nsuites: [{name: a}]\n";
+    let project = crate::support::Project::new()
+        .file("kitchen.yml", config)
+        .file("Dockerfile", "FROM one\n");
+    let message = "(changed: the text of the Dockerfile)";
+    project.kitchen("create").succeeds();
+    project.kitchen("converge").succeeds().prints_no(message);
+
+    project.write("Dockerfile", "FROM two\n");
+    project.kitchen("converge").succeeds().prints(message);
+    project.kitchen("list").complains(message);
+
+    project.kitchen("destroy").succeeds();
+    project.kitchen("create").succeeds();
+    project.kitchen("converge").succeeds().prints_no(message);
+}
+
+#[test]
+#[ignore = "slow, needs sandbox"]
+fn death_of_a_service_that_an_exec_has_started_is_named() {
+    crate::support::require("sandbox");
+    let note = "a stopped listening on 8080, which a command had opened";
+    let run = |seconds: u32| {
+        let steps = format!(
+            "- step: exec a
+  command: setsid perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 1); sleep {seconds}' >/dev/null 2>&1 &
+- sleep 7s"
+        );
+        let head = "driver: sandbox\nprovisioner: dummy\nsuites: [{name: a}]";
+        super::cluster(head, &steps).kitchen("test").succeeds()
+    };
+    run(4).prints(note);
+    run(600).prints_no(note);
+}

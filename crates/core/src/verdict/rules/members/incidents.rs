@@ -136,12 +136,12 @@ impl Incident {
         };
         if cut_until.is_some() {
             Ruling::Harmless("the member was cut off")
-        } else if find_running_test(evidence, member, self.at).is_some() {
-            Ruling::Harmless("a test may have restarted it")
         } else if !was_idle && end.at.saturating_sub(self.at) < BRIEF_CLOSURE {
             Ruling::Harmless("it listens anew after each client")
         } else if !end.is_planned && is_reaction_to_fault(evidence, member, period) {
             Ruling::Harmless("it has recovered from a fault by itself")
+        } else if find_running_test(evidence, member, self.at).is_some() {
+            Ruling::Named("and listened again; taken as a restart by the test that was running")
         } else {
             Ruling::Breakdown
         }

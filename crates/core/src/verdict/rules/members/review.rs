@@ -66,6 +66,7 @@ pub(in crate::verdict) fn review_members(evidence: &Evidence) -> MemberReview {
     });
     review.notes.extend(notes.into_values());
     review.notes.extend(describe_allowed_exits(&findings));
+    review.notes.extend(describe_lost_ports_of_checks(evidence));
     let interference = warned
         .iter()
         .find(|finding| finding.ruling == Ruling::Interference);
@@ -142,6 +143,20 @@ fn describe_allowed_exits(findings: &[Finding<'_>]) -> Vec<String> {
         )
     };
     exits.into_values().map(describe).collect()
+}
+
+/// An `exec` may start a service, or a listener that is meant to end. So these give no warning.
+fn describe_lost_ports_of_checks(evidence: &Evidence) -> Vec<String> {
+    let mut notes = Vec::new();
+    for member in evidence.plan.members.keys() {
+        let suite = evidence.plan.suite_of(member);
+        for port in &evidence.members.member(member).lost_ports_of_checks {
+            notes.push(format!(
+                "{suite} stopped listening on {port}, which a command had opened; if it must stay open, `wait` for that port"
+            ));
+        }
+    }
+    notes
 }
 
 /// The ports and units that are down, each with the moment until which it may still come back.

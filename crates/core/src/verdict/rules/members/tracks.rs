@@ -58,6 +58,10 @@ pub(crate) struct Track {
     open_ports: BTreeSet<u16>,
     /// The ports that have ever looked like those of a lasting service, or that a `wait` has asked.
     lasting_ports: BTreeSet<u16>,
+    /// The ports that would be lasting ones if a check had not opened them.
+    ports_of_checks: BTreeSet<u16>,
+    /// Those of them that have closed for no known reason, and are still closed.
+    pub(super) lost_ports_of_checks: BTreeSet<u16>,
     /// The indices of its incidents that have not ended.
     open: Vec<usize>,
 }
@@ -95,11 +99,20 @@ impl Track {
         match state.change {
             Change::FirstSeen | Change::Started | Change::PortOpened(_) | Change::Ready => {}
             Change::PortClosed {
-                port, connections, ..
+                port,
+                connections,
+                was_idle,
             } => {
+                let may_be_done = connections > 0 && !was_idle;
                 // Other listeners may be meant to end, such as that of `nc -l` in a test.
                 if self.lasting_ports.contains(&port) || connections > 1 {
                     losses.push(state.change);
+                } else if self.ports_of_checks.contains(&port)
+                    && !state.is_planned
+                    && !state.may_exit
+                    && !may_be_done
+                {
+                    self.lost_ports_of_checks.insert(port);
                 }
                 self.open_ports.remove(&port);
             }
@@ -119,7 +132,13 @@ impl Track {
         }
         for port in state.ports.iter().flatten() {
             let is_public = *port < FIRST_EPHEMERAL_PORT && !state.loopback_ports.contains(port);
-            if self.open_ports.insert(*port) && is_public && !self.is_changed_by_check {
+            if !self.open_ports.insert(*port) || !is_public {
+                continue;
+            }
+            self.lost_ports_of_checks.remove(port);
+            if self.is_changed_by_check {
+                self.ports_of_checks.insert(*port);
+            } else {
                 self.lasting_ports.insert(*port);
             }
         }
