@@ -65,6 +65,24 @@ impl Split {
         })
     }
 
+    /// A job cannot see the durations that the others have read. So it shows a fingerprint of the split
+    /// that its own give. `selection` is that of all parts.
+    pub fn describe_timed_split(&self, selection: &Selection) -> Result<Option<String>, CliError> {
+        let (Some(part), Some(path)) = (self.partition, &self.partition_times) else {
+            return Ok(None);
+        };
+        if part.of == 1 {
+            return Ok(None);
+        }
+        let parts = split(selection.names(), part.of, &times(path)?);
+        Ok(Some(format!(
+            "Part {}/{} of split {}. If another job shows another split, a cluster may be in no part; `kitchen report --merge` checks that.",
+            part.number,
+            part.of,
+            fingerprint(parts)
+        )))
+    }
+
     /// What of a selection is in the part.
     pub fn of(&self, mut selection: Selection) -> Result<Selection, CliError> {
         let Some(part) = self.partition else {
@@ -81,6 +99,15 @@ impl Split {
         selection.instances.retain(|it| ours(&it.name));
         Ok(selection)
     }
+}
+
+fn fingerprint(parts: HashMap<&str, usize>) -> String {
+    let mut hashes: Vec<_> = parts
+        .into_iter()
+        .map(|(name, part)| hash(name, Some(part)))
+        .collect();
+    hashes.sort_unstable();
+    blake3::hash(hashes.as_flattened()).to_hex()[..8].to_owned()
 }
 
 /// The part of a report in JSON that is needed here. The reports of all releases have it.

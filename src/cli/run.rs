@@ -121,6 +121,9 @@ impl Run {
         let (session, pace) = (&loaded.session, &act.pace);
         let selection = loaded.choose_for(command, &act.names)?;
         let shard = pace.split.shard(&selection);
+        if let Some(split) = pace.split.describe_timed_split(&selection)? {
+            mask::note(&format!("-----> {split}"));
+        }
         let selection = pace.split.of(selection)?;
         if selection.is_empty() && shard.is_some() {
             mask::note(&format!("-----> {}", report::EMPTY_PART));

@@ -171,6 +171,27 @@ fn parts_cover_everything_once_and_an_empty_one_is_no_failure() {
 }
 
 #[test]
+fn jobs_with_different_durations_show_different_splits() {
+    let project = project();
+    let split = |part: usize, slowest: &str| {
+        let times = ["app-x", "pair-x", "solo-x"].map(|name| {
+            serde_json::json!({"name": name, "seconds": if name == slowest { 60 } else { 1 }})
+        });
+        project.write(
+            "times.json",
+            &serde_json::json!({"subjects": times}).to_string(),
+        );
+        let command = format!("test --partition {part}/2 --partition-times times.json");
+        let errors = project.kitchen(&command).succeeds().err;
+        let (_, rest) = errors.split_once(" of split ").expect("a split");
+        rest[..8].to_owned()
+    };
+    let first = split(1, "app-x");
+    assert_eq!(first, split(2, "app-x"));
+    assert_ne!(first, split(2, "solo-x"));
+}
+
+#[test]
 fn a_program_reads_a_run_as_lines_of_json() {
     let project = project();
     let output = project
