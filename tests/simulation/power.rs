@@ -94,6 +94,25 @@ fn forced_shutdown_fails_only_with_graceful() {
 }
 
 #[test]
+fn graceful_says_what_a_power_button_cannot_show() {
+    let (note, reboot) = (
+        "whether the init system of b killed",
+        "{step: reboot b, graceful: true}",
+    );
+    let button = "{step: exec b, command: touch /power-button}";
+    simulate("", &[button, reboot, REQUEST])
+        .kitchen("test --gate")
+        .succeeds()
+        .prints(note);
+    for steps in [&[reboot, REQUEST][..], &[button, "reboot b", REQUEST]] {
+        simulate("", steps)
+            .kitchen("test")
+            .succeeds()
+            .prints_no(note);
+    }
+}
+
+#[test]
 fn member_is_back_after_graceful_has_failed() {
     for step in ["reboot b", "recreate b", "stop b, for: 1s"] {
         let step =

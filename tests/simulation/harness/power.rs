@@ -27,6 +27,11 @@ impl PowerControl for Machines {
         let (mut shutdown, started) = (Shutdown::default(), Instant::now());
         (shutdown.request, shutdown.exit_code) = ("SIGTERM".into(), Some(0));
         if self.with(&cx.identity.instance, |it| {
+            it.files.contains_key("/power-button")
+        }) {
+            (shutdown.request, shutdown.exit_code) = ("the power button".into(), None);
+        }
+        if self.with(&cx.identity.instance, |it| {
             it.files.keys().any(|path| path.ends_with("/ignores-term"))
         }) {
             sleep(GRACE_PERIOD).await;

@@ -11,6 +11,8 @@ use crate::run::observers::clock::micros;
 use crate::timeline::Observed;
 
 const MAX_LISTED_PROCESSES: usize = 5;
+/// After this request, the driver sees only that the machine goes off, and not how its processes end.
+const POWER_BUTTON: &str = "the power button";
 
 /// `ending` is `None` if the member was off already.
 pub(in crate::run) async fn report(
@@ -29,6 +31,10 @@ pub(in crate::run) async fn report(
     let message = format!("{suite} {}", describe(&ending));
     if ending.forced_by.is_none() {
         machine.report().note(message).await;
+        if must_be_graceful && ending.request == POWER_BUTTON {
+            let gap = format!("not measured: whether the init system of {suite} killed a process");
+            machine.report().note(gap).await;
+        }
     } else {
         if must_be_graceful {
             let hint = "The step has `graceful: true`. Let the service end on this request, or give it \
