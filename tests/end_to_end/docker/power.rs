@@ -153,3 +153,22 @@ fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
     project.kitchen("destroy").succeeds();
     assert_eq!(count(), 0);
 }
+
+#[test]
+#[ignore = "needs docker, root"]
+fn second_restart_under_a_network_fault_gives_a_warning() {
+    require("docker");
+    require("root");
+    let steps = "
+        {step: drop db, percent: 1}
+        {step: kill db, process: true, for: 4s}";
+    let warning = "db has restarted again during";
+    let run = |failing_launch: u32| {
+        let keys = format!(
+            "run_command: \"sh -c 'echo x >>/n; if grep -c x /n | grep -qx {failing_launch}; then sleep 2; exit 1; fi; exec httpd -f'\", run_options: --restart=on-failure --stop-timeout=1"
+        );
+        project(&keys, steps).kitchen("test").succeeds()
+    };
+    run(2).prints(warning);
+    run(0).prints_no(warning);
+}

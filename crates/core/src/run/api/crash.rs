@@ -171,7 +171,15 @@ impl CrashService<'_> {
             }
         }
         if self.target.may_restart {
-            main.catch_up().await?;
+            let was_behind = main.catch_up().await? && first.phase == Phase::Running;
+            if was_behind && main.has_network_faults() {
+                let message = format!(
+                    "{} has restarted again during `{}`, which removed its rules of network faults: checks since then may have run without these",
+                    main.suite(),
+                    self.target.text
+                );
+                main.job.warn(&message).await;
+            }
         }
         main.turn_policy_off().await?;
         Ok(has_crashed || first.phase != Phase::Running)

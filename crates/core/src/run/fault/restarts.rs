@@ -68,6 +68,10 @@ impl<'a> Restartable<'a> {
         &self.member.instance.suite
     }
 
+    pub fn has_network_faults(&self) -> bool {
+        links::is_cut_off(self.job, self.member)
+    }
+
     pub async fn launch(&self) -> Result<Launch, Failure> {
         Ok(self.driver.launch(&self.cx, &self.member.state()).await?)
     }
