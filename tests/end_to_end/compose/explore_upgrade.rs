@@ -152,6 +152,9 @@ fn sound_release_has_a_safe_order_and_a_way_back() {
     let upgrade = &results["upgrade"];
     let changed: Vec<&String> = upgrade["changes"].as_object().unwrap().keys().collect();
     assert_eq!(changed, ["app1", "app2", "migrate", "worker"]);
+    assert_eq!(upgrade["unchanged"], json!(["web"]));
+    let gap = &results["not_covered"]["unsupported"]["redeploy app with an open request"];
+    assert!(gap.as_str().unwrap().contains("not seen to call a server"));
     let orders = upgrade["orders"].as_array().unwrap();
     let mut orders: Vec<String> = orders
         .iter()
@@ -242,6 +245,12 @@ fn replica_that_exits_with_an_open_request_is_found_and_draining_mends_it() {
     );
     let sound = project_with_store(DRAIN, "5");
     project.write("app/start", &sound.read("app/start"));
+    // Chance can keep all requests from a replica during its hold. This proxy always does that for app2.
+    let proxy = project.read("www/cgi-bin/page");
+    project.write(
+        "www/cgi-bin/page",
+        &proxy.replace("$((RANDOM % 2 + 1))", "1"),
+    );
     let project = project.env("KITCHEN_YAML", &reproducer);
     project.kitchen("test --gate").succeeds();
 }

@@ -178,7 +178,8 @@ impl Step {
                     "step": format!("delay {from} > {to}"),
                     "by": seconds(*by),
                     "for": seconds(*length),
-                    "accept_warnings": ["fault-not-met"],
+                    // A proxy may send this replica nothing meanwhile. The code depends on where the check runs.
+                    "accept_warnings": ["fault-not-met", "fault-out-of-reach"],
                 },
                 "steps": write_steps(steps, dialect),
             }),
