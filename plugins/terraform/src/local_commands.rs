@@ -86,7 +86,7 @@ pub(crate) fn list_variables(
         variables.insert(WORKSPACE_VARIABLE, target.workspace.clone());
         variables.insert(DATA_VARIABLE, target.data_directory.clone());
         variables.retain(|_, value| !value.is_empty());
-    } else if has_script && targets.iter().any(Target::may_have_other_deployment) {
+    } else if targets.iter().any(Target::may_have_other_deployment) {
         variables.insert(WORKSPACE_VARIABLE, INVALID_WORKSPACE.into());
     }
     if has_script && let Some((cx, _)) = members.first() {
