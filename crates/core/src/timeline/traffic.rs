@@ -136,6 +136,9 @@ pub struct FaultProperties {
     /// The chance that it acts on a packet, if that is below 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub percent: Option<f64>,
+    /// Whether it acts only on packets that closely follow one another.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub changes_order: bool,
 }
 
 /// A command of the workstation beside services whose host ports do not lead to the cluster.

@@ -50,6 +50,10 @@ impl LinkEffect {
         self.delay.is_some() || self.filter.is_some_and(|it| it != Filter::Dns)
     }
 
+    pub fn changes_order(&self) -> bool {
+        matches!(self.filter, Some(Filter::Reorder(_)))
+    }
+
     /// The percentage of the packets that it acts on, unless these are all.
     pub fn chance(&self) -> Option<f64> {
         let percent = match (self.filter, self.filter_action()) {

@@ -340,6 +340,7 @@ pub(crate) fn fault_set(
         is_one_way: fault.is_one_way(),
         is_tcp_only: effect.filter_action() == Some(Effect::Reset),
         percent: effect.chance(),
+        changes_order: effect.changes_order(),
         ports: effect.ports,
         is_unconfined: broken.impact() == Impact::At(Site::Workstation),
         ..FaultProperties::default()

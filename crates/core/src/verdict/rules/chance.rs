@@ -29,7 +29,7 @@ pub(super) fn describe_doubtful_faults(evidence: &Evidence) -> Vec<String> {
         };
         let exposure = exposures.entry((step, total.text)).or_insert(Exposure {
             percent,
-            reorders: total.properties.word == "reorder",
+            reorders: total.properties.changes_order,
             packets: Some(0),
         });
         let both = exposure.packets.zip(total.packets);
