@@ -41,9 +41,7 @@ pub(super) fn list_caveats(
                 &experiment.cast.target.members,
             ));
         }
-    }
-    let has_timed_out = breach.is_lower_bound && !symptom.rule.is_about_work();
-    if breach.severity == Severity::Delay || has_timed_out {
+    } else {
         caveats.extend(seen.load.describe_overload());
     }
     caveats

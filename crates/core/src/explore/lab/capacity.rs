@@ -87,7 +87,7 @@ impl LoadMeter {
         self.run_time = run_time;
     }
 
-    /// A caveat for a finding about time. A start keeps the processors busy by itself, so a short overload gets none.
+    /// A caveat for a delay. A start keeps the processors busy by itself, so a short overload gets none.
     pub fn describe_overload(&self) -> Option<String> {
         (self.overloaded > self.run_time / 2).then(|| {
             format!(

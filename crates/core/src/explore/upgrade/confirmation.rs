@@ -118,15 +118,11 @@ impl Confirmation<'_> {
     }
 
     fn find_caveat(&self, test: &Stage, seen: &Observation) -> Option<String> {
-        match seen.trace.last_phase() {
-            Phase::Fault if test.fault == REDEPLOY => {
-                let map = &self.shared.results.borrow().map;
-                find_inferred_replicas(self.shared.stack, map, &test.members)
-            }
-            // The check did not pass in time.
-            Phase::Recovery => seen.load.describe_overload(),
-            _ => None,
+        if test.fault != REDEPLOY || !matches!(seen.trace.last_phase(), Phase::Fault) {
+            return None;
         }
+        let map = &self.shared.results.borrow().map;
+        find_inferred_replicas(self.shared.stack, map, &test.members)
     }
 
     /// Returns whether a known finding has the test of `new`.
