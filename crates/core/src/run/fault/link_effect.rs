@@ -56,17 +56,14 @@ impl LinkEffect {
 
     /// The percentage of the packets that it acts on, unless these are all.
     pub fn chance(&self) -> Option<f64> {
-        let percent = match (self.filter, self.filter_action()) {
-            (
-                Some(
-                    Filter::Duplicate(percent)
-                    | Filter::Reorder(percent)
-                    | Filter::Corrupt(percent),
-                ),
-                _,
-            )
-            | (_, Some(Effect::Lose(percent))) => percent,
-            _ => return None,
+        let percent = match self.filter {
+            Some(
+                Filter::Duplicate(percent) | Filter::Reorder(percent) | Filter::Corrupt(percent),
+            ) => percent,
+            _ => match self.filter_action()? {
+                Effect::Lose(percent) => percent,
+                _ => return None,
+            },
         };
         (percent < 100.0).then_some(percent)
     }
