@@ -56,8 +56,8 @@ fn test_without_route(project: &Project) -> Command {
 
 pub fn measure(table: &mut Table, runs: usize) {
     for (what, steps, limit) in [
-        ("waits and a heartbeat", WHOLE.to_owned(), 1.45),
-        ("a partition too", [WHOLE, PARTITION].concat(), 1.7),
+        ("waits and a heartbeat", WHOLE.to_owned(), 1.25),
+        ("a partition too", [WHOLE, PARTITION].concat(), 1.45),
     ] {
         let project = project(&steps);
         let whole = pair(
