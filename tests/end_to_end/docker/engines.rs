@@ -262,11 +262,13 @@ fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
     require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
     let running = project.start("test").until("beating2");
-    let name = helpers(&project).pop().unwrap();
+    let names = helpers(&project);
+    assert!(!names.is_empty());
     running.signal("KILL").wait();
-    // This fails if the engine has removed the container already.
+    // This fails if the engine has removed one of the containers already.
     let waited = Command::new("timeout")
-        .args(["60", "docker", "wait", &name])
+        .args(["60", "docker", "wait"])
+        .args(&names)
         .output();
     assert_eq!(helpers(&project), Vec::<String>::new(), "{waited:?}");
     std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
