@@ -124,8 +124,8 @@ fn fill_with_free_space_is_ineffective_if_root_writes() {
 {step: fill a, path: /srv, free: 1MB, for: 1ms}";
     let ran = pair(&json!({"boot_cache": false}), steps).kitchen("test");
     ran.succeeds()
-        .prints("[fault-ineffective]: step 3: `fill a` on a-vm: root writes to /srv")
-        .prints_no("[fault-ineffective]: step 1");
+        .prints("[fault-ineffective]: step 4: `fill a` on a-vm: root writes to /srv")
+        .prints_no("[fault-ineffective]: step 2");
 }
 
 #[test]
