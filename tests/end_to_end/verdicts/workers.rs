@@ -63,6 +63,23 @@ fn neither_commands_nor_a_reboot_hide_a_crash_loop() {
 
 #[test]
 #[ignore = "needs docker-systemd"]
+fn slow_journal_does_not_hide_a_crash_loop() {
+    let units = ["worker -p Restart=always sh -c 'sleep 2; exit 1'"];
+    let project = with_units(&units, "sleep 5s, {step: exec app, command: id}");
+    let slow_journal = r#"
+printf '#!/bin/sh\nsleep 17\nexec /usr/bin/journalctl "$@"\n' >/usr/local/bin/journalctl
+chmod +x /usr/local/bin/journalctl
+"#;
+    project.write("units.sh", &(project.read("units.sh") + slow_journal));
+    project
+        .kitchen(GATE)
+        .exits(10)
+        .prints("warning[member-down]")
+        .prints_no("not measured");
+}
+
+#[test]
+#[ignore = "needs docker-systemd"]
 fn jobs_and_planned_ends_of_units_pass_a_gate() {
     let units = [
         "job --no-block -p Type=oneshot sh -c 'sleep 2; exit 1'",

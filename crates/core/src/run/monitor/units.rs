@@ -15,7 +15,10 @@ use crate::run::members::runner::Runner;
 use crate::timeline::units::UnitEnd;
 use crate::timeline::{Entry, Observed};
 
+/// For a machine that may lack systemd, or may not answer at all.
 const LIMIT: Duration = Duration::from_secs(15);
+/// For a running machine with an init system. If a busy workstation cut the reading short, a crash loop would pass.
+const LIMIT_WITH_INIT: Duration = Duration::from_secs(120);
 /// A unit that the boot has started can take this many microseconds to fail.
 const AFTER_BOOT: u64 = 5_000_000;
 
@@ -49,13 +52,15 @@ fn may_have_units(job: &Job<'_>, member: &Member) -> bool {
 
 async fn read_member(job: &Job<'_>, member: &Member) {
     let name = &member.instance.name;
+    let has_init = job.monitor.tracks().member(name).has_init;
+    let limit = if has_init { LIMIT_WITH_INIT } else { LIMIT };
     let asking = async {
         let runner = Runner::new(job, Some(member), &Scope::new(&job.run.stop.soon))
             .await
             .ok()?;
-        runner.ask(systemd::command(), LIMIT).await.ok()
+        runner.ask(systemd::command(), limit).await.ok()
     };
-    let Ok(Some(output)) = tokio::time::timeout(LIMIT, asking).await else {
+    let Ok(Some(output)) = tokio::time::timeout(limit, asking).await else {
         return job.record(
             &[],
             Observed::UnitsNotRead {
