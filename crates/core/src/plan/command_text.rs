@@ -39,10 +39,8 @@ pub(crate) fn posix_command(
 ) -> Option<String> {
     let is_posix = |on: Option<&Instance>| on.map_or(!IS_WINDOWS, |it| it.shell() == Shell::Posix);
     if let Some((kind, member)) = action.form.user_code().zip(member) {
-        let changed = step
-            .filter(|it| !it.overrides.values.is_empty())
-            .map(|it| member.for_step(it));
-        let plugin = changed.as_ref().unwrap_or(member).plugin(kind);
+        let changed = member.seen_by(step);
+        let plugin = changed.plugin(kind);
         let is_remote = || registry.placement(kind, plugin) != Placement::LocalCommand;
         let command = plugin
             .section
@@ -70,8 +68,8 @@ pub(super) fn local_directory(
         return Some(cwd.unwrap_or_default().into());
     };
     let kind = action.form.user_code()?;
-    let changed = step.map(|step| member.for_step(step));
-    let plugin = changed.as_ref().unwrap_or(member).plugin(kind);
+    let member = member.seen_by(step);
+    let plugin = member.plugin(kind);
     let options = plugin.section.values.get("shellout_opts");
     let cwd = options.and_then(|options| options.get("cwd")?.as_str());
     (registry.placement(kind, plugin) == Placement::LocalCommand)

@@ -60,10 +60,7 @@ impl Planner<'_> {
         if !action.form.provisions && !action.form.runs_tests {
             return Vec::new();
         }
-        let for_step = step
-            .filter(|it| !it.overrides.values.is_empty())
-            .map(|it| member.for_step(it));
-        let member = for_step.as_ref().unwrap_or(member);
+        let member = &*member.seen_by(step);
         if action.form.provisions {
             return self.ignored_setting(member, path).into_iter().collect();
         }

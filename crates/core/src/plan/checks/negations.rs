@@ -87,9 +87,8 @@ fn list_test_files(
 ) -> Vec<PathBuf> {
     let found = task.found_tests(&member.name, step);
     let mut files = found.map(|found| found.files.clone()).unwrap_or_default();
-    let changed = step.map(|step| member.for_step(step));
-    let verifier = &changed.as_ref().unwrap_or(member).verifier;
-    let named = match verifier.section.values.get("tests") {
+    let member = member.seen_by(step);
+    let named = match member.verifier.section.values.get("tests") {
         Some(Value::Array(paths)) => paths.as_slice(),
         Some(path) => std::slice::from_ref(path),
         None => &[],

@@ -1,13 +1,14 @@
 //! A step or a block, with the code that describes and runs it.
 
 use std::any::Any;
+use std::borrow::Cow;
 use std::ops::Deref;
 use std::sync::Arc;
 
 use banquet_sdk::Origin;
 
 use crate::matrix::actions::{Effect, Form};
-use crate::matrix::{self, ActionKind, StepOptions};
+use crate::matrix::{self, ActionKind, Instance, StepOptions};
 use crate::plan::api::describe::{Describe, DescribeBlock};
 
 /// A step's kind and code, without its member and options.
@@ -60,6 +61,14 @@ impl Deref for Block {
 
     fn deref(&self) -> &matrix::Block {
         &self.released
+    }
+}
+
+impl Instance {
+    /// Like [`Self::for_step`], but it copies the instance only if there is a step that changes it.
+    pub(crate) fn seen_by(&self, step: Option<&Step>) -> Cow<'_, Self> {
+        step.filter(|step| !step.overrides.values.is_empty())
+            .map_or(Cow::Borrowed(self), |step| Cow::Owned(self.for_step(step)))
     }
 }
 
