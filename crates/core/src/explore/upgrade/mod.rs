@@ -2,8 +2,8 @@
 //!
 //! The `runner` begins with the plain upgrade, which shows what changes. From that, `order` finds the orders of a
 //! deployment, and `series` lists the other experiments, such as a `restart` of the replicas. Each is a `stage` that
-//! tests one of the `promises`. The `judge` reads its run, a `confirmation` repeats a failure on new machines, and
-//! `conclusion` says how to deploy.
+//! tests one of the `promises`. The `schedule` gives them to the copies. The `judge` reads each run, a `confirmation`
+//! repeats a failure on new machines, and `conclusion` says how to deploy.
 
 pub(super) mod conclusion;
 mod confirmation;
@@ -13,5 +13,6 @@ mod order;
 pub(super) mod promises;
 mod restart;
 pub(super) mod runner;
+mod schedule;
 mod series;
 mod stage;

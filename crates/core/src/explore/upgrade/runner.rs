@@ -1,6 +1,5 @@
 //! The course of an upgrade's exploration: the two controls, the plain upgrade, and then each series on a free copy.
 
-use std::cell::{Cell, RefCell};
 use std::collections::{BTreeSet, HashSet};
 
 use tokio::sync::Notify;
@@ -9,6 +8,7 @@ use super::confirmation::Confirmation;
 use super::judge::{find_doubt, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
 use super::promises::{REDEPLOY, UPGRADE};
+use super::schedule::Schedule;
 use super::series::{Planner, Program, Series, is_enforced};
 use super::stage::{Author, Hold, Stage};
 use crate::event::{Cause, Failure};
@@ -29,14 +29,7 @@ struct Runner<'a> {
     author: Author<'a>,
     usual_lines: Shapes,
     finished_jobs: BTreeSet<String>,
-    /// All series of this part.
-    planned: RefCell<Vec<Series>>,
-    /// Those that no copy has taken. `None` until the plain upgrade has its result.
-    queue: RefCell<Option<Vec<Series>>>,
-    /// The experiments after which their series cannot go on, besides those with a finding.
-    dead_ends: RefCell<HashSet<String>>,
-    /// The number of copies that have a series, and may give it back.
-    busy: Cell<usize>,
+    schedule: Schedule<'a>,
     changed: Notify,
 }
 
@@ -86,17 +79,14 @@ pub(in crate::explore) async fn explore<'a>(
         author: Author::new(writer),
         usual_lines: baseline.usual_lines,
         finished_jobs: baseline.topology.finished_jobs,
-        planned: RefCell::default(),
-        queue: RefCell::default(),
-        dead_ends: RefCell::default(),
-        busy: 0.into(),
+        schedule: Schedule::new(shared),
         changed: Notify::new(),
     };
     let working = copies.run_workers(labs, &runner.changed, |lab| runner.work(lab));
     let result = working.await;
     let is_refused = matches!(&result, Err(failure) if failure.cause == Cause::Config);
     if !is_refused {
-        shared.results.borrow_mut().not_covered.not_run = runner.list_open();
+        shared.results.borrow_mut().not_covered.not_run = runner.schedule.list_open();
     }
     result
 }
@@ -106,15 +96,17 @@ impl<'a> Runner<'a> {
         let mut is_upgraded = lab.number == 0 && self.begin(lab).await?;
         while !self.shared.ending.is_cancelled() {
             let may_work = self.copies.may_work(lab);
-            let open = self.queue.borrow().as_ref().map(Vec::len);
-            if let Some(series) = may_work.then(|| self.take_series(is_upgraded)).flatten() {
-                self.busy.set(self.busy.get() + 1);
+            let open = self.schedule.count_waiting();
+            if let Some(series) = may_work
+                .then(|| self.schedule.take_series(is_upgraded))
+                .flatten()
+            {
                 let result = if series.is_combined() {
                     self.run_combined(lab, &series, is_upgraded).await
                 } else {
                     self.run_series(lab, series, is_upgraded).await
                 };
-                self.busy.set(self.busy.get() - 1);
+                self.schedule.finish_series();
                 self.changed.notify_waiters();
                 is_upgraded = result?;
             } else if may_work && open.is_none() && lab.condition.get() != Condition::New {
@@ -123,7 +115,7 @@ impl<'a> Runner<'a> {
                 // Its health checks and servers would go on loading the workstation.
                 lab.destroy().await?;
                 is_upgraded = false;
-            } else if open == Some(0) && self.busy.get() == 0 {
+            } else if open == Some(0) && self.schedule.is_idle() {
                 break;
             } else {
                 self.changed.notified().await;
@@ -148,14 +140,10 @@ impl<'a> Runner<'a> {
     /// Runs the plain upgrade, and fills the queue. Returns whether `lab` is at the new release.
     async fn begin(&self, lab: &Lab<'a>) -> Result<bool, Failure> {
         let plain = Series::single(self.plan().plain_upgrade);
-        self.planned.replace(vec![plain.clone()]);
+        self.schedule.plan_first(plain.clone());
         self.plan_the_rest();
-        let is_upgraded = self.run_series(lab, plain.clone(), false).await?;
-        let mut series = self.planned.borrow()[1..].to_vec();
-        if self.is_dead_end(&plain.stages[0]) {
-            series.clear();
-        }
-        self.queue.replace(Some(series));
+        let is_upgraded = self.run_series(lab, plain, false).await?;
+        self.schedule.fill_queue();
         self.changed.notify_waiters();
         Ok(is_upgraded)
     }
@@ -212,23 +200,8 @@ impl<'a> Runner<'a> {
         upgrade.orders = program.orders;
         upgrade.skipped = program.skipped;
         let (number, parts) = self.shared.options.part.unwrap_or((1, 1));
-        let mut planned = self.planned.borrow_mut();
-        planned.truncate(1);
-        planned.extend(program.series.into_iter().skip(number - 1).step_by(parts));
-    }
-
-    /// It prefers a series that can use the machines as they are. If no copy has upgraded machines or works towards
-    /// them, it keeps the order of the queue, so that a short budget still covers the way back.
-    fn take_series(&self, is_upgraded: bool) -> Option<Series> {
-        let mut queue = self.queue.borrow_mut();
-        let queue = queue.as_mut().filter(|queue| !queue.is_empty())?;
-        if !is_upgraded && self.busy.get() == 0 {
-            return Some(queue.remove(0));
-        }
-        let fitting = queue
-            .iter()
-            .position(|series| series.begins_upgraded == is_upgraded);
-        Some(queue.remove(fitting.unwrap_or(0)))
+        let own_series = program.series.into_iter().skip(number - 1).step_by(parts);
+        self.schedule.plan_later(own_series);
     }
 
     /// Returns whether `lab` is at the new release afterwards.
@@ -241,7 +214,7 @@ impl<'a> Runner<'a> {
         // The number of stages that the machines have been through.
         let mut position = (is_upgraded && series.begins_upgraded).then_some(1);
         let mut repeated = HashSet::new();
-        while let Some(index) = self.find_next(&series) {
+        while let Some(index) = self.schedule.find_next(&series) {
             if self.is_over_budget() || (position.is_none() && !self.renew(lab, &series).await?) {
                 return Ok(false);
             }
@@ -260,7 +233,7 @@ impl<'a> Runner<'a> {
             let seen = match attempt {
                 Attempt::Ran(seen) => seen,
                 Attempt::Refused(reason) => {
-                    self.dead_ends.borrow_mut().insert(stage.name());
+                    self.schedule.add_dead_end(stage);
                     self.add_unsupported(stage.name(), reason);
                     return Ok(false);
                 }
@@ -287,8 +260,7 @@ impl<'a> Runner<'a> {
         self.copies.renew(lab, &self.author.writer).await?;
         let is_new = lab.condition.get() == Condition::New;
         if !is_new {
-            let mut queue = self.queue.borrow_mut();
-            queue.get_or_insert_default().push(series.clone());
+            self.schedule.enqueue([series.clone()]);
         }
         Ok(is_new)
     }
@@ -359,8 +331,12 @@ impl<'a> Runner<'a> {
     ) -> Result<bool, Failure> {
         let stage = &series.stages[0];
         // An earlier run that this one resumes has tried them.
-        if stage.parts.iter().any(|part| self.has_result(part)) {
-            self.queue_parts(stage);
+        if stage
+            .parts
+            .iter()
+            .any(|part| self.schedule.has_result(part))
+        {
+            self.schedule.queue_parts(stage);
             return Ok(is_upgraded);
         }
         if self.is_over_budget() || !self.renew(lab, series).await? {
@@ -378,42 +354,10 @@ impl<'a> Runner<'a> {
                 let name = stage.name();
                 self.shared
                     .note(format!("{name} has failed, so each of the two runs alone."));
-                self.queue_parts(stage);
+                self.schedule.queue_parts(stage);
                 Ok(false)
             }
         }
-    }
-
-    fn queue_parts(&self, stage: &Stage) {
-        let parts = stage.parts.iter().cloned().map(Series::single);
-        self.queue
-            .borrow_mut()
-            .get_or_insert_default()
-            .extend(parts);
-    }
-
-    /// The index of its first stage without a result, unless one before that ends the series.
-    fn find_next(&self, series: &Series) -> Option<usize> {
-        let mut stages = series
-            .stages
-            .iter()
-            .take_while(|stage| !self.is_dead_end(stage));
-        stages.position(|stage| !self.has_result(stage))
-    }
-
-    fn has_result(&self, stage: &Stage) -> bool {
-        let name = stage.name();
-        let results = self.shared.results.borrow();
-        results.experiments.iter().any(|trial| trial.name == name)
-    }
-
-    fn is_dead_end(&self, stage: &Stage) -> bool {
-        let name = stage.name();
-        let results = self.shared.results.borrow();
-        let mut known = results.findings.iter().chain(&results.accepted);
-        self.dead_ends.borrow().contains(&name)
-            || known
-                .any(|finding| finding.fault == stage.fault && finding.shown_by.contains_key(&name))
     }
 
     async fn run_stage(
@@ -463,10 +407,9 @@ impl<'a> Runner<'a> {
         // Only now are the members of the plain upgrade known.
         let plain = (stage.fault == UPGRADE).then(|| self.plan().plain_upgrade);
         let stage = plain.as_ref().unwrap_or(stage);
-        let name = stage.name();
         let has_failed = seen.trace.failure().is_some();
         // Two orders can begin alike, and run at the same time.
-        if self.has_result(stage) && (!has_failed || self.is_dead_end(stage)) {
+        if self.schedule.has_result(stage) && (!has_failed || self.schedule.is_dead_end(stage)) {
             return Ok(());
         }
         if let Some(failure) = seen
@@ -477,7 +420,7 @@ impl<'a> Runner<'a> {
             return Err(failure.clone().prefixed("the upgrade could not be tried"));
         }
         if has_failed {
-            self.dead_ends.borrow_mut().insert(name.clone());
+            self.schedule.add_dead_end(stage);
         }
         if stage.fault == REDEPLOY && stage.hold.is_none() {
             // The fallback of a hold has its own reason.
@@ -500,7 +443,7 @@ impl<'a> Runner<'a> {
             };
             confirmation.file(stage, seen).await?;
             // From now on, its finding ends the series, if it has one.
-            self.dead_ends.borrow_mut().remove(&name);
+            self.schedule.remove_dead_end(stage);
         }
         Ok(shared.store()?)
     }
@@ -511,33 +454,7 @@ impl<'a> Runner<'a> {
         results.experiments.push(trial.clone());
         let done = results.experiments.len();
         drop(results);
-        let total = done + self.list_open().len();
+        let total = done + self.schedule.list_open().len();
         (self.shared.report)(Update::Tried { trial, done, total });
-    }
-
-    /// The names of the experiments that could still run.
-    fn list_open(&self) -> Vec<String> {
-        let planned = self.planned.borrow();
-        let mut plain = planned.iter().take(1).flat_map(|series| &series.stages);
-        if plain.any(|stage| self.is_dead_end(stage)) {
-            return Vec::new();
-        }
-        let mut names = Vec::new();
-        for series in planned.iter() {
-            let reachable = series
-                .stages
-                .iter()
-                .take_while(|stage| !self.is_dead_end(stage))
-                .flat_map(Stage::list_experiments);
-            for name in reachable
-                .filter(|stage| !self.has_result(stage) && !self.is_dead_end(stage))
-                .map(Stage::name)
-            {
-                if !names.contains(&name) {
-                    names.push(name);
-                }
-            }
-        }
-        names
     }
 }
