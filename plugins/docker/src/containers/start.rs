@@ -88,7 +88,11 @@ impl Starter<'_> {
     async fn start_host_helper_early(&self) {
         let (engine, identity) = (self.engine, &self.cx.identity);
         if identity.cluster.is_some() && reach::expects_helper(engine).await {
-            self.shared.reach.helpers.try_host(engine, identity).await;
+            let helpers = &self.shared.reach.helpers;
+            if helpers.try_host(engine, identity).await.is_none() {
+                // The network helper needs the same image, and reports a failure itself.
+                let _ = helpers.ensure_image(engine, identity).await;
+            }
         }
     }
 

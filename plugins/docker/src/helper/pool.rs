@@ -150,8 +150,19 @@ impl Helpers {
     /// Lets the instance's helper and the shared ones exit as soon as nobody uses them.
     pub fn release(&self, identity: &Identity) {
         let own = Key::Instance(identity.instance.clone());
+        self.release_where(identity, |key| {
+            matches!(key, Key::Host(_) | Key::Network(..)) || *key == own
+        });
+    }
+
+    /// Lets the helper in the network stack of the engine's machine exit as soon as nobody uses it.
+    pub fn release_host(&self, identity: &Identity) {
+        self.release_where(identity, |key| matches!(key, Key::Host(_)));
+    }
+
+    fn release_where(&self, identity: &Identity, is_released: impl Fn(&Key) -> bool) {
         for (key, slot) in &*lock(&self.owner(identity).slots) {
-            if (matches!(key, Key::Host(_) | Key::Network(..)) || *key == own)
+            if is_released(key)
                 && let Ok(mut slot) = slot.try_lock()
             {
                 slot.kept = None;

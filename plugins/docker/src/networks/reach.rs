@@ -38,14 +38,21 @@ pub enum Path {
     ThroughEngine(String),
 }
 
+type Measurements<T> = Mutex<HashMap<String, Arc<OnceCell<T>>>>;
+
+/// The cell for the result of `key`. It stays usable while the map is unlocked.
+fn find_cell<T>(measurements: &Measurements<T>, key: String) -> Arc<OnceCell<T>> {
+    lock(measurements).entry(key).or_default().clone()
+}
+
 /// The helpers of this process, and the path to each network that it has measured.
 #[derive(Debug, Default)]
 pub struct Reach {
     pub helpers: Helpers,
     /// By the id of the network, or of a container without an address.
-    paths: Mutex<HashMap<String, Arc<OnceCell<Path>>>>,
+    paths: Measurements<Path>,
     /// Whether the host helper reaches the containers of a network, by its id.
-    host_routes: Mutex<HashMap<String, Arc<OnceCell<bool>>>>,
+    host_routes: Measurements<bool>,
     /// The containers as their monitors last saw them, by instance.
     last_seen: Mutex<HashMap<String, ContainerInspectResponse>>,
 }
@@ -130,10 +137,7 @@ impl Destination<'_> {
     /// The path to the container's network. It is measured once, with a container that is on.
     pub async fn path(&self) -> Result<Path> {
         let key = container::network_id(&self.container).or_else(|| self.container.id.clone());
-        let cell = lock(&self.reach.paths)
-            .entry(key.unwrap_or_default())
-            .or_default()
-            .clone();
+        let cell = find_cell(&self.reach.paths, key.unwrap_or_default());
         cell.get_or_try_init(|| self.measure()).await.cloned()
     }
 
@@ -155,20 +159,20 @@ impl Destination<'_> {
         let Some(network) = container::network_id(&self.container) else {
             return false;
         };
-        let cell = lock(&self.reach.host_routes)
-            .entry(network)
-            .or_default()
-            .clone();
-        let measure = || async {
-            let helpers = &self.reach.helpers;
-            match helpers.try_host(self.engine, self.identity).await {
-                Some(helper) => {
-                    host_route::reaches(helper, &self.container, CLOSED_PORT, PROBE).await
-                }
-                None => false,
-            }
+        let cell = find_cell(&self.reach.host_routes, network);
+        *cell.get_or_init(|| self.measure_host_route()).await
+    }
+
+    async fn measure_host_route(&self) -> bool {
+        let helpers = &self.reach.helpers;
+        let Some(helper) = helpers.try_host(self.engine, self.identity).await else {
+            return false;
         };
-        *cell.get_or_init(measure).await
+        let has_route = host_route::reaches(helper, &self.container, CLOSED_PORT, PROBE).await;
+        if !has_route {
+            helpers.release_host(self.identity);
+        }
+        has_route
     }
 
     /// The helper in the container's own network stack.
