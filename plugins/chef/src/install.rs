@@ -111,7 +111,7 @@ pub fn is_wanted(settings: &Settings, flavour: &Flavour) -> bool {
 
 /// Whether the product is installed by the script of Chef or Cinc.
 pub fn uses_makers_script(settings: &Settings, flavour: &Flavour) -> bool {
-    wanted(settings, flavour).is_some()
+    is_wanted(settings, flavour)
         && custom_script(settings).is_none()
         && settings.download_url.is_none()
 }

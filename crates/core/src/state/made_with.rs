@@ -94,14 +94,11 @@ fn changed_keys(instance: &Instance, state: &Map<String, Value>, root: &Path) ->
         return Vec::new();
     };
     let current = digests(instance, root);
-    // States of earlier releases lack this digest.
-    let knows_dockerfile = stored.contains(DOCKERFILE);
     let stored: BTreeSet<&str> = stored.split(',').collect();
     let current: BTreeSet<&str> = current.split(',').collect();
     stored
         .symmetric_difference(&current)
         .filter_map(|entry| entry.split_once('/'))
-        .filter(|(_, key)| knows_dockerfile || *key != DOCKERFILE)
         .map(|(_, key)| key.to_owned())
         .collect()
 }

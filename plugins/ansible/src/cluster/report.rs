@@ -85,7 +85,6 @@ pub struct Results {
     tasks: Vec<Task>,
     /// Whether a failure ended the playbook for hosts that had not failed themselves.
     was_stopped: bool,
-    #[serde(default)]
     omissions: Vec<Omission>,
 }
 
