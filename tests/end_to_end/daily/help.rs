@@ -26,8 +26,16 @@ suites:
 const FIRST_STEPS: &str =
     "- converge db web1 web2\n- wait all\n- {step: wait db, port: 5432}\n- verify all\n";
 
-/// They need more than these sandboxes have: libfaketime, a virtual disk, a name server, a BMC, a client.
-const NOT_RUN: [&str; 5] = ["clock", "disk", "dns", "reinstall", "workload"];
+/// Their examples need more than these sandboxes have.
+const NOT_RUN: [&str; 7] = [
+    "clock",        // libfaketime
+    "disk",         // a virtual disk
+    "dns",          // a name server
+    "fill-volumes", // Compose
+    "reinstall",    // a BMC
+    "sweep",        // an application that takes orders
+    "workload",     // a client
+];
 
 const PARTS: usize = 4;
 
