@@ -59,6 +59,44 @@ fn act_on_the_copy_and_never_on_the_users_project() {
     assert_nothing_is_left(&project);
 }
 
+/// A stand-in for `sudo` with its option `secure_path`. The real one would look up the name of this machine.
+const SUDO: &str = r#"#!/bin/sh
+echo "$*" >>sudo.log
+PATH=$SECURE_PATH exec env "$@"
+"#;
+
+#[test]
+#[ignore = "needs compose"]
+fn sudo_does_not_lead_to_the_users_project() {
+    require("compose");
+
+    let script = "set -ex
+sudo $COMPOSE exec -T db touch /data/seeded
+sudo VERSION=2 $COMPOSE up -d db 2>&1 | grep 'change the service db'
+sudo $COMPOSE down -v
+sudo docker version
+sudo touch other
+";
+    let services = "services: {db: {<<: *idle, environment: [VERSION], volumes: ['data:/data']}}\nvolumes: {data: }";
+    let steps = "{step: run, command: sh test.sh}
+    {step: exec db, command: ls /data/seeded}";
+    let project = with_keys("mounts: private", services, steps)
+        .file("test.sh", script)
+        .script("bin/sudo", SUDO)
+        .env("COMPOSE", &compose_command().unwrap().join(" "));
+    let path = std::env::var("PATH").unwrap();
+    let path_with_sudo = format!("{}:{path}", project.path().join("bin").display());
+    let project = project
+        .env("SECURE_PATH", &path)
+        .env("PATH", &path_with_sudo);
+    let _own = start_own(&project);
+    project.kitchen("test").succeeds().prints("skipped `down`");
+    assert_eq!(project.read("sudo.log"), "docker version\ntouch other\n");
+    let is_untouched = ["exec", "-T", "db", "test", "!", "-e", "/data/seeded"];
+    compose(&project, &is_untouched).unwrap();
+    assert_nothing_is_left(&project);
+}
+
 #[test]
 #[ignore = "needs compose"]
 fn wait_takes_the_exit_code_of_a_service() {

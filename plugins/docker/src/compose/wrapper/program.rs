@@ -12,10 +12,12 @@ use banquet_sdk_tools::tool::{on_given_path, on_path};
 use banquet_sdk_tools::{os, private, process};
 
 use super::redirection::{Caller, Redirection};
+use super::sudo::{self, Call};
 use super::translate::{Translation, Translator};
 use crate::compose::secrets;
 
-const PROGRAMS: [&str; 2] = ["docker", "docker-compose"];
+const SUDO: &str = "sudo";
+const PROGRAMS: [&str; 3] = ["docker", "docker-compose", SUDO];
 /// A wrapper finds it through `PATH`, because tools such as tox remove other variables.
 const REDIRECTION: &str = "kitchen-redirection.json";
 
@@ -42,7 +44,7 @@ pub fn install(redirection: &Redirection, directory: &Path, kitchen: &Path) -> i
 }
 
 /// Call it first in `main`, with the program's name and its arguments. It returns an exit code if a
-/// test on a Compose cluster has called this program as `docker` or `docker-compose`.
+/// test on a Compose cluster has called this program as `docker`, `docker-compose` or `sudo`.
 pub fn wrapper_main(mut arguments: impl Iterator<Item = OsString>) -> Option<ExitCode> {
     CAN_WRAP.store(true, Relaxed);
     let called = PathBuf::from(arguments.next()?);
@@ -70,29 +72,51 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
     let directory = wrappers
         .first()
         .ok_or_else(|| io::Error::other("the test has ended"))?;
+    let path = env::join_paths(others).map_err(io::Error::other)?;
+    let find_program = |name: &str| on_given_path(name, Some(&path));
+    let mut unchanged = Command::new(find_program(name).ok_or(io::ErrorKind::NotFound)?);
+    unchanged.args(arguments);
+    let words = Vec::from_iter(arguments.iter().map(|it| it.to_string_lossy().into_owned()));
+    let call = if name == SUDO {
+        // Where `sudo` keeps the `PATH`, its command still finds the wrappers.
+        sudo::find_call(&words).filter(|call| call.name != SUDO && PROGRAMS.contains(&call.name))
+    } else {
+        unchanged.env("PATH", &path);
+        Some(Call {
+            name,
+            words: &words,
+            variables: Vec::new(),
+        })
+    };
+    let Some((call, program)) =
+        call.and_then(|call| find_program(call.name).map(|program| (call, program)))
+    else {
+        return replace_process(&mut unchanged);
+    };
     let redirection: &Redirection =
         &serde_json::from_slice(&fs::read(directory.join(REDIRECTION))?)?;
-    let path = env::join_paths(others).map_err(io::Error::other)?;
     let own_path = ("PATH".into(), path.to_string_lossy().into());
+    let variables = process::variables().chain(call.variables.clone());
     let caller = &Caller {
         directory: env::current_dir()?,
-        variables: process::variables().chain([own_path]).collect(),
-        program: on_given_path(name, Some(&path)).ok_or(io::ErrorKind::NotFound)?,
-        is_standalone: name != "docker",
+        variables: variables.chain([own_path]).collect(),
+        program,
+        is_standalone: call.name != "docker",
     };
+    // The kitchen reaches the engine as this user, so a call for the cluster needs no `sudo`.
     let mut command = Command::new(&caller.program);
-    let words = Vec::from_iter(arguments.iter().map(|it| it.to_string_lossy().into_owned()));
+    command.envs(call.variables);
     let translator = Translator {
         redirection,
         caller,
     };
     let translation = if caller.is_standalone {
-        translator.compose(&words)
+        translator.compose(call.words)
     } else {
-        translator.docker(&words)
+        translator.docker(call.words)
     };
     match translation {
-        Translation::Unchanged => drop(command.args(arguments)),
+        Translation::Unchanged => return replace_process(&mut unchanged),
         Translation::Call(words) => {
             fs::File::options()
                 .append(true)
