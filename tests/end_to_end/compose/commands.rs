@@ -73,7 +73,9 @@ fn sudo_does_not_lead_to_the_users_project() {
     let script = "set -ex
 sudo $COMPOSE exec -T db touch /data/seeded
 sudo VERSION=2 $COMPOSE up -d db 2>&1 | grep 'change the service db'
-sudo $COMPOSE down -v
+(cd / && sudo -Eu root -D $OLDPWD $COMPOSE exec -T db ls /data/seeded)
+sudo -i $COMPOSE down -v 2>&1 | grep 'with `sudo -i`, this command would act on your own project'
+sudo -uroot $COMPOSE down -v
 sudo docker version
 sudo touch other
 ";

@@ -1,4 +1,4 @@
-//! Separates the options of a command of Docker from its operands.
+//! Separates the options of a command of Docker, or of `sudo` before it, from its operands.
 
 /// The options that take a value, apart from those that are written with `=`.
 pub fn options_with_values(command: &str) -> &'static str {
@@ -17,6 +17,10 @@ pub fn options_with_values(command: &str) -> &'static str {
             "-t --timeout --wait-timeout --pull --scale --exit-code-from --attach --no-attach"
         }
         "inspect" => "-f --format --type",
+        "sudo" => {
+            "-a --auth-type -C --close-from -c --login-class -D --chdir -g --group -h --host -p --prompt -R --chroot -r --role -T --command-timeout -t --type -U --other-user -u --user"
+        }
+        "env" => "-a --argv0 -C --chdir -S --split-string -u --unset",
         _ => "--index --protocol --format --filter --status",
     }
 }
@@ -32,7 +36,8 @@ impl Arguments {
     /// `words` follow `command`.
     pub fn parse(command: &str, words: &[String]) -> Self {
         let takes_value = |name: &str| options_with_values(command).split(' ').any(|it| it == name);
-        let has_inner_command = ["docker", "compose", "exec", "run", "top"].contains(&command);
+        let has_inner_command =
+            ["docker", "compose", "exec", "run", "top", "sudo", "env"].contains(&command);
         let (mut parsed, mut words) = (Self::default(), words.iter().cloned());
         while let Some(word) = words.next() {
             if word == "--" {

@@ -60,6 +60,42 @@ pub fn wrapper_main(mut arguments: impl Iterator<Item = OsString>) -> Option<Exi
 }
 
 fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
+    let (wrappers, path) = separate_wrappers(called)?;
+    let find_program = |name: &str| on_given_path(name, Some(&path));
+    let program = find_program(name).ok_or(io::ErrorKind::NotFound)?;
+    let mut unchanged = Command::new(&program);
+    unchanged.args(arguments);
+    let words: Vec<String> = arguments
+        .iter()
+        .map(|argument| argument.to_string_lossy().into_owned())
+        .collect();
+    if name != SUDO {
+        let call = Call {
+            name: name.into(),
+            words,
+            ..Call::default()
+        };
+        return redirect(
+            call,
+            program,
+            unchanged.env("PATH", &path),
+            &wrappers,
+            &path,
+        );
+    }
+    // The wrappers stay in the `PATH` of `sudo`, in case it passes that on to a script.
+    if let Some(call) = sudo::find_call(&words)
+        && call.name != SUDO
+        && PROGRAMS.contains(&call.name.as_str())
+        && let Some(program) = find_program(&call.name)
+    {
+        return redirect(call, program, &mut unchanged, &wrappers, &path);
+    }
+    replace_process(&mut unchanged)
+}
+
+/// Returns the directory of this test's wrappers, and the `PATH` without any wrappers.
+fn separate_wrappers(called: &Path) -> io::Result<(PathBuf, OsString)> {
     let path = env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into());
     let own = called
         .parent()
@@ -70,75 +106,78 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
         .chain(env::split_paths(&path))
         .partition(|it| it.join(REDIRECTION).is_file());
     let directory = wrappers
-        .first()
+        .into_iter()
+        .next()
         .ok_or_else(|| io::Error::other("the test has ended"))?;
     let path = env::join_paths(others).map_err(io::Error::other)?;
-    let find_program = |name: &str| on_given_path(name, Some(&path));
-    let mut unchanged = Command::new(find_program(name).ok_or(io::ErrorKind::NotFound)?);
-    unchanged.args(arguments);
-    let words = Vec::from_iter(arguments.iter().map(|it| it.to_string_lossy().into_owned()));
-    let call = if name == SUDO {
-        // Where `sudo` keeps the `PATH`, its command still finds the wrappers.
-        sudo::find_call(&words).filter(|call| call.name != SUDO && PROGRAMS.contains(&call.name))
-    } else {
-        unchanged.env("PATH", &path);
-        Some(Call {
-            name,
-            words: &words,
-            variables: Vec::new(),
-        })
-    };
-    let Some((call, program)) =
-        call.and_then(|call| find_program(call.name).map(|program| (call, program)))
-    else {
-        return replace_process(&mut unchanged);
-    };
+    Ok((directory, path))
+}
+
+/// Applies `call` to the cluster if it concerns the user's project, and otherwise runs `unchanged`.
+fn redirect(
+    call: Call,
+    program: PathBuf,
+    unchanged: &mut Command,
+    wrappers: &Path,
+    path: &OsStr,
+) -> io::Result<ExitCode> {
     let redirection: &Redirection =
-        &serde_json::from_slice(&fs::read(directory.join(REDIRECTION))?)?;
+        &serde_json::from_slice(&fs::read(wrappers.join(REDIRECTION))?)?;
     let own_path = ("PATH".into(), path.to_string_lossy().into());
     let variables = process::variables().chain(call.variables.clone());
+    let mut directory = env::current_dir()?;
+    if let Some(chosen) = &call.directory {
+        directory = fs::canonicalize(chosen).unwrap_or_else(|_| directory.join(chosen));
+    }
     let caller = &Caller {
-        directory: env::current_dir()?,
+        directory,
         variables: variables.chain([own_path]).collect(),
         program,
         is_standalone: call.name != "docker",
     };
-    // The kitchen reaches the engine as this user, so a call for the cluster needs no `sudo`.
-    let mut command = Command::new(&caller.program);
-    command.envs(call.variables);
     let translator = Translator {
         redirection,
         caller,
     };
     let translation = if caller.is_standalone {
-        translator.compose(call.words)
+        translator.compose(&call.words)
     } else {
-        translator.docker(call.words)
+        translator.docker(&call.words)
     };
+    if let Some(option) = &call.unsupported_option
+        && !matches!(translation, Translation::Unchanged)
+    {
+        return Err(io::Error::other(format!(
+            "with `{option}`, this command would act on your own project. Leave out that option, and it acts on the cluster"
+        )));
+    }
     match translation {
-        Translation::Unchanged => return replace_process(&mut unchanged),
+        Translation::Unchanged => replace_process(unchanged),
+        Translation::Refuse(reason) => Err(io::Error::other(reason)),
         Translation::Call(words) => {
             fs::File::options()
                 .append(true)
-                .open(directory.join(WRAPPER_CALLS))?
+                .open(wrappers.join(WRAPPER_CALLS))?
                 .write_all(b".")?;
             let model = serde_json::from_slice(&fs::read(&redirection.copy_file)?)?;
+            // The kitchen reaches the engine as this user, so a call for the cluster needs no `sudo`.
+            let mut command = Command::new(&caller.program);
             command
                 .args(words)
+                .current_dir(&caller.directory)
+                .envs(call.variables)
                 .env_remove("DOCKER_CONTEXT")
                 .envs(secrets::list_variables(&model))
-                .envs(redirection.variables.clone());
+                .envs(redirection.variables.clone())
+                .env("PATH", path);
+            replace_process(&mut command)
         }
-        Translation::Steps(steps) => return request_steps(&steps, &path),
-        Translation::Print(text) => {
-            return writeln!(io::stdout(), "{text}").map(|()| ExitCode::SUCCESS);
-        }
+        Translation::Steps(steps) => request_steps(&steps, path),
+        Translation::Print(text) => writeln!(io::stdout(), "{text}").map(|()| ExitCode::SUCCESS),
         Translation::Skip(remark) => {
-            return writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS);
+            writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS)
         }
-        Translation::Refuse(reason) => return Err(io::Error::other(reason)),
     }
-    replace_process(command.env("PATH", path))
 }
 
 /// Stops at the first step that fails.
