@@ -272,6 +272,7 @@ run_targets() {
 }
 
 run_crates() {
+    local unpublished=(--exclude=banquet-{chaos,features,host-tests,test-kit,test-macros})
     stage "crates: cargo package"
     # Cargo would reuse the crates that it unpacked in an earlier run, unless the directory has a new path.
     mkdir -p "$CARGO_TARGET_DIR/crates"
@@ -280,7 +281,7 @@ run_crates() {
     cargo fetch --quiet --locked
     # An unpacked crate lacks the workspace's profile, and would be compiled with debug information.
     CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false \
-        cargo package --workspace --locked --offline --allow-dirty --target-dir "$scratch/crates"
+        cargo package --workspace "${unpublished[@]}" --locked --offline --allow-dirty --target-dir "$scratch/crates"
 }
 
 run_hosts() {
