@@ -59,9 +59,10 @@ fn act_on_the_copy_and_never_on_the_users_project() {
     assert_nothing_is_left(&project);
 }
 
-/// A stand-in for `sudo` with its option `secure_path`. The real one would look up the name of this machine.
+/// A stand-in for `sudo` with its options `secure_path` and `env_reset`. The real one would look up the name of this machine.
 const SUDO: &str = r#"#!/bin/sh
-echo "$*" >>sudo.log
+[ "$1" = env ] || echo "$*" >>sudo.log
+unset COMPOSE_PROJECT_NAME KITCHEN_CLUSTER KITCHEN_PROGRAM KITCHEN_STEP_SOCKET
 PATH=$SECURE_PATH exec env "$@"
 "#;
 
@@ -73,8 +74,11 @@ fn sudo_does_not_lead_to_the_users_project() {
     let script = "set -ex
 sudo $COMPOSE exec -T db touch /data/seeded
 sudo VERSION=2 $COMPOSE up -d db 2>&1 | grep 'change the service db'
-(cd / && sudo -Eu root -D $OLDPWD $COMPOSE exec -T db ls /data/seeded)
-sudo -i $COMPOSE down -v 2>&1 | grep 'with `sudo -i`, this command would act on your own project'
+sudo -Eu root $COMPOSE exec -T db ls /data/seeded
+sudo timeout 120 $COMPOSE exec -T db ls /data/seeded
+sudo sh -c \"$COMPOSE stop db\"
+sudo $COMPOSE start db
+COMPOSE_PROJECT_NAME=other sudo $COMPOSE down -v
 sudo -uroot $COMPOSE down -v
 sudo docker version
 sudo touch other

@@ -5,14 +5,14 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::{env, fs};
+use std::{env, fs, iter};
 
 use banquet_sdk::project_copy::WRAPPER_CALLS;
 use banquet_sdk_tools::tool::{on_given_path, on_path};
 use banquet_sdk_tools::{os, private, process};
 
 use super::redirection::{Caller, Redirection};
-use super::sudo::{self, Call};
+use super::sudo::{self, Call, Route};
 use super::translate::{Translation, Translator};
 use crate::compose::secrets;
 
@@ -20,6 +20,9 @@ const SUDO: &str = "sudo";
 const PROGRAMS: [&str; 3] = ["docker", "docker-compose", SUDO];
 /// A wrapper finds it through `PATH`, because tools such as tox remove other variables.
 const REDIRECTION: &str = "kitchen-redirection.json";
+
+/// `kitchen step` finds the running kitchen through these. None is a secret, so `sudo` may log them.
+const STEP_VARIABLES: [&str; 3] = ["KITCHEN_CLUSTER", "KITCHEN_PROGRAM", "KITCHEN_STEP_SOCKET"];
 
 /// A program that embeds the kitchen need not call [`wrapper_main`].
 static CAN_WRAP: AtomicBool = AtomicBool::new(false);
@@ -71,27 +74,51 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
         .collect();
     if name != SUDO {
         let call = Call {
-            name: name.into(),
-            words,
-            ..Call::default()
+            name,
+            words: &words,
+            variables: Vec::new(),
+            inherits_variables: true,
         };
-        return redirect(
-            call,
-            program,
-            unchanged.env("PATH", &path),
-            &wrappers,
-            &path,
-        );
-    }
-    // The wrappers stay in the `PATH` of `sudo`, in case it passes that on to a script.
-    if let Some(call) = sudo::find_call(&words)
-        && call.name != SUDO
-        && PROGRAMS.contains(&call.name.as_str())
-        && let Some(program) = find_program(&call.name)
-    {
+        unchanged.env("PATH", &path);
         return redirect(call, program, &mut unchanged, &wrappers, &path);
     }
-    replace_process(&mut unchanged)
+    match sudo::choose_route(&words) {
+        Route::Direct(call) => match find_program(call.name) {
+            Some(docker) => redirect(call, docker, &mut unchanged, &wrappers, &path),
+            None => replace_process(&mut unchanged),
+        },
+        Route::ThroughSudo {
+            position,
+            program: inner_program,
+        } => replace_process(
+            Command::new(program)
+                .args(&arguments[..position])
+                .args(restore_wrappers(&wrappers, &path)?)
+                .arg(inner_program)
+                .args(&arguments[position + 1..]),
+        ),
+        // The wrappers stay in the `PATH`, in case `sudo` passes it on to a script.
+        Route::Unchanged => replace_process(&mut unchanged),
+    }
+}
+
+/// A call of `env` that gives a command behind `sudo` the wrappers, and the variables that they need.
+fn restore_wrappers(wrappers: &Path, path: &OsStr) -> io::Result<Vec<OsString>> {
+    let programs_of_root = ["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from);
+    let directories = iter::once(wrappers.to_path_buf())
+        .chain(env::split_paths(path))
+        .chain(programs_of_root);
+    let path = env::join_paths(directories).map_err(io::Error::other)?;
+    let step_variables = STEP_VARIABLES
+        .into_iter()
+        .filter_map(|name| Some((name, env::var_os(name)?)));
+    let mut words = vec![OsString::from("env")];
+    for (name, value) in step_variables.chain([("PATH", path)]) {
+        let mut assignment = OsString::from(format!("{name}="));
+        assignment.push(value);
+        words.push(assignment);
+    }
+    Ok(words)
 }
 
 /// Returns the directory of this test's wrappers, and the `PATH` without any wrappers.
@@ -115,7 +142,7 @@ fn separate_wrappers(called: &Path) -> io::Result<(PathBuf, OsString)> {
 
 /// Applies `call` to the cluster if it concerns the user's project, and otherwise runs `unchanged`.
 fn redirect(
-    call: Call,
+    call: Call<'_>,
     program: PathBuf,
     unchanged: &mut Command,
     wrappers: &Path,
@@ -125,33 +152,13 @@ fn redirect(
         &serde_json::from_slice(&fs::read(wrappers.join(REDIRECTION))?)?;
     let own_path = ("PATH".into(), path.to_string_lossy().into());
     let variables = process::variables().chain(call.variables.clone());
-    let mut directory = env::current_dir()?;
-    if let Some(chosen) = &call.directory {
-        directory = fs::canonicalize(chosen).unwrap_or_else(|_| directory.join(chosen));
-    }
     let caller = &Caller {
-        directory,
+        directory: env::current_dir()?,
         variables: variables.chain([own_path]).collect(),
         program,
         is_standalone: call.name != "docker",
     };
-    let translator = Translator {
-        redirection,
-        caller,
-    };
-    let translation = if caller.is_standalone {
-        translator.compose(&call.words)
-    } else {
-        translator.docker(&call.words)
-    };
-    if let Some(option) = &call.unsupported_option
-        && !matches!(translation, Translation::Unchanged)
-    {
-        return Err(io::Error::other(format!(
-            "with `{option}`, this command would act on your own project. Leave out that option, and it acts on the cluster"
-        )));
-    }
-    match translation {
+    match translate(&call, redirection, caller) {
         Translation::Unchanged => replace_process(unchanged),
         Translation::Refuse(reason) => Err(io::Error::other(reason)),
         Translation::Call(words) => {
@@ -164,7 +171,6 @@ fn redirect(
             let mut command = Command::new(&caller.program);
             command
                 .args(words)
-                .current_dir(&caller.directory)
                 .envs(call.variables)
                 .env_remove("DOCKER_CONTEXT")
                 .envs(secrets::list_variables(&model))
@@ -178,6 +184,32 @@ fn redirect(
             writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS)
         }
     }
+}
+
+fn translate(call: &Call<'_>, redirection: &Redirection, caller: &Caller) -> Translation {
+    let translate_for = |caller: &Caller| {
+        let translator = Translator {
+            redirection,
+            caller,
+        };
+        if caller.is_standalone {
+            translator.compose(call.words)
+        } else {
+            translator.docker(call.words)
+        }
+    };
+    let translation = translate_for(caller);
+    if call.inherits_variables || translation != Translation::Unchanged {
+        return translation;
+    }
+    // A variable such as COMPOSE_PROJECT_NAME may name another project. `sudo` would drop it, and
+    // Compose would then choose the user's project.
+    let mut behind_sudo = caller.clone();
+    behind_sudo
+        .variables
+        .retain(|name, _| !name.starts_with("COMPOSE_"));
+    behind_sudo.variables.extend(call.variables.clone());
+    translate_for(&behind_sudo)
 }
 
 /// Stops at the first step that fails.
