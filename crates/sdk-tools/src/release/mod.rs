@@ -1,4 +1,4 @@
-//! Finds the files of a [`Release`] that the user has named. The working tree is only read.
+//! Finds the files of a release that the user has named. The working tree is only read.
 //!
 //! `words` reads the name. For a commit, `export` writes its files below `.kitchen`, with the help of `git`.
 //! `mapping` relates the paths of a release to those of the working tree, and `code` lists the files that follow a
