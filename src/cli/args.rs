@@ -331,6 +331,8 @@ impl Part {
             reuse: (self.reuse || self.no_reuse).then_some(self.reuse),
             snapshot: String::new(),
             gate: self.gate,
+            no_gate: self.no_gate,
+            only_warns: false,
         }
     }
 

@@ -134,8 +134,7 @@ impl Run {
         refuse(session.preflight(command, &selection))?;
         let plan = session.plan(&selection, command, plan_options)?;
         let mut run = Self::configured(session, plan, pace, &act.common)?;
-        let has_tests = matches!(command, Command::Test | Command::Verify);
-        run.options.require_tests = require_tests || (plan_options.gate && has_tests);
+        run.options.require_tests = require_tests;
         run.options.gate = plan_options.gate;
         run.control.shard = shard;
         run.folds_steps = !selection.clusters.is_empty()

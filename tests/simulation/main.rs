@@ -10,6 +10,7 @@ mod availability;
 mod blocks;
 mod expected_failures;
 mod explore;
+mod failing_warnings;
 mod faults;
 mod harness;
 mod health;

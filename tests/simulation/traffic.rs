@@ -65,17 +65,39 @@ fn request_meets_a_fault_behind_its_server() {
 }
 
 #[test]
-fn request_does_not_meet_a_fault_of_another_client() {
+fn request_to_a_bystander_is_a_sound_test_with_a_note() {
+    for steps in [
+        &["kill a", "{step: exec c, command: curl b}"][..],
+        &["pause c", "{step: exec a, command: curl a}"],
+        &["partition c | a b", "{step: exec a, command: curl a}"],
+        &[&heartbeat_beside("http: 'http://b/'", "kill a")],
+        &[&heartbeat_beside("tcp: 'b:80'", "pause a")],
+    ] {
+        let ran = project(steps).kitchen("test --gate");
+        ran.succeeds().prints("no check depends on");
+    }
+}
+
+#[test]
+fn later_check_meets_a_fault_that_has_hit_a_service() {
+    let send = "{step: exec b, command: later 1 curl c}";
+    let cut = "{step: partition b | c, for: 5s}";
+    assert_met(&[send, cut, "{step: exec c, command: 'true'}"]);
+    assert_met(&[send, cut, "{step: exec a, command: curl c}"]);
     assert_weak(
-        &["kill a", "{step: exec c, command: curl b}"],
-        "fault-not-met",
+        &[cut, "{step: exec c, command: 'true'}"],
+        "fault-not-observed",
     );
+    assert_weak(
+        &[send, cut, "{step: exec a, command: 'true'}"],
+        "fault-not-observed",
+    );
+}
+
+#[test]
+fn request_to_one_end_of_a_link_does_not_meet_its_fault() {
     assert_weak(
         &["partition a | b", "{step: exec c, command: curl b}"],
-        "fault-not-met",
-    );
-    assert_weak(
-        &[&heartbeat_beside("http: 'http://b/'", "kill a")],
         "fault-not-met",
     );
     assert_weak(
@@ -177,10 +199,8 @@ fn quick_command_does_not_own_the_unanswered_requests_beside_it() {
 
 #[test]
 fn request_of_an_earlier_check_is_not_one_of_its_member() {
-    assert_weak(
-        &["kill a", "{step: exec b, command: curl c}"],
-        "fault-not-met",
-    );
+    let ran = project(&["kill a", "{step: exec b, command: curl c}"]).kitchen("test --gate");
+    ran.prints("no check depends on `kill a`");
 }
 
 #[test]

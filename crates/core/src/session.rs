@@ -8,8 +8,8 @@ use banquet_sdk_tools::Secrets;
 
 use crate::compat::tree::{TABLE, read_node, read_plan, write_plan};
 use crate::config::{self, Config, LoadOptions, Problem};
-use crate::matrix::{Cluster, Matrix, Selection, load_without_steps, read_single_step};
-use crate::plan::{self, Command, Facts, Plan, Planner, Strays, Subject};
+use crate::matrix::{Cluster, Instance, Matrix, Selection, load_without_steps, read_single_step};
+use crate::plan::{self, Command, Facts, Obstacle, Plan, Planner, Strays, Subject};
 use crate::record::Runs;
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
@@ -189,11 +189,28 @@ impl Session {
             .plan_tasks(&TABLE, &subjects, command, options)?;
         for task in &mut tasks {
             task.weak_passes = review_plan(task, self.matrix(), command);
-            if options.gate {
-                task.refuse_weak_passes();
+            task.refuse_weak_passes();
+            if task.is_gate {
+                let obstacles = self.list_gate_obstacles(task.subject.members());
+                task.obstacles.extend(obstacles);
             }
         }
         Ok(write_plan(command, tasks))
+    }
+
+    /// In a gate, the warnings about the files are errors.
+    fn list_gate_obstacles(&self, members: &[Arc<Instance>]) -> Vec<Obstacle> {
+        let unknown = self.unknown_keys(members);
+        let known = self
+            .configuration
+            .warnings
+            .iter()
+            .chain(&self.matrix().warnings);
+        let refuse = |warning: &Problem| {
+            let message = format!("a gate allows no warning: {}", warning.message);
+            Obstacle::new(message, warning.help.iter().cloned().collect())
+        };
+        known.chain(&unknown).map(refuse).collect()
     }
 
     /// The plan for one step on `cluster`. `step` is YAML, as an item of `steps`. If the step passes,
@@ -252,9 +269,12 @@ impl Session {
     pub fn start_controlled(
         &self,
         plan: Plan,
-        options: run::Options,
+        mut options: run::Options,
         control: run::Control,
     ) -> RunHandle {
+        options.gate |= plan.tasks.iter().any(|task| task.is_gate);
+        options.require_tests |=
+            options.gate && matches!(plan.command, Command::Test | Command::Verify);
         let config = Some(self.configuration.clone());
         run::start_with_config(
             read_plan(plan),

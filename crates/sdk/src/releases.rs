@@ -156,4 +156,6 @@ pub trait Releases: Send + Sync {
 pub struct Outdated {
     pub message: String,
     pub help: String,
+    /// False if it only looks so.
+    pub is_certain: bool,
 }

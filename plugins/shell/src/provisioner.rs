@@ -9,7 +9,7 @@ use banquet_sdk::{
     PluginInfo, Provisioner, Result, State, async_trait,
 };
 use banquet_sdk_tools::script::{CleanFiles, Host};
-use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
+use banquet_sdk_tools::shell::{Commands, stop_on_error};
 use banquet_sdk_tools::tool::{self, Base, Guest, Stage, Sudo, exit_error, file_name};
 use banquet_sdk_tools::{first_line, login, with_defaults};
 use schemars::JsonSchema;
@@ -312,8 +312,7 @@ impl Run<'_> {
         let code = match work {
             Work::Command(command) => {
                 let command = Host::instance(self.cx).prepare(command)?;
-                let command =
-                    stop_on_error_in_gate(&command, self.code.shell, &self.cx.environment);
+                let command = stop_on_error(&command, self.code.shell, &self.cx.environment);
                 self.code.run(&Work::Command(&command), &mark)
             }
             script => self.code.run(script, &mark),

@@ -10,8 +10,8 @@ use banquet_sdk::{
     PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
-use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::shell::stop_locally_on_error;
+use banquet_sdk_tools::shell::stop_on_error_or_false;
 use banquet_sdk_tools::tool::{Watch, pause, text_variables};
 use banquet_sdk_tools::{cases, first_line, login, process};
 use schemars::JsonSchema;
@@ -111,7 +111,7 @@ impl Verifier for Shell {
         let output: &dyn Output = if config.tap { &watch } else { &*cx.output };
         let status = if config.remote_exec {
             let command = Host::instance(cx).prepare(&config.command)?;
-            let command = stop_on_error_in_gate(&command, cx.shell(), &cx.environment);
+            let command = stop_on_error_or_false(&command, cx.shell(), &cx.environment);
             let exec = login::exec(cx, command).env(&variables);
             connection.exec(&exec, output).await?
         } else {
@@ -224,7 +224,7 @@ async fn local(
     let options = &config.shellout_opts;
     let directory = directory(cx, config);
     let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(&config.command)?;
-    let line = stop_locally_on_error_in_gate(&line, &cx.environment);
+    let line = stop_locally_on_error(&line, &cx.environment);
     let mut command = process::local_command(cx, &line);
     command.envs(variables);
     command.current_dir(directory);

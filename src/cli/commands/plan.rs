@@ -56,6 +56,7 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
     let (mut options, why) = (plan.part.options(plan.destroy), plan.why.as_deref());
     options.reuse = options.reuse.or(why.map(|_| true));
     options.gate = loaded.is_gate && why.is_none();
+    options.no_gate = !options.gate;
     let plan = loaded.session.plan(&selection, command, &options)?;
     if why.is_none() {
         for member in plan.tasks.iter().flat_map(|task| task.subject.members()) {

@@ -11,14 +11,13 @@ const GATE: &str = "\
 A gate decides a release: `kitchen test --gate`, or `gate: true` below
 `kitchen:` in the file, which `--no-gate` overrides. In a gate:
 
-- A weak pass fails: one whose checks could not have seen a problem. It has
-  a warning with a code, which `kitchen help CODE` explains.
+- Each warning of the verdict fails, also mere advice, such as a fault that
+  no check has met. `kitchen help CODE` explains its code.
 - A flaky pass fails: one that needed `retries`. Use a `wait` instead.
 - Warnings about the file are errors, and there must be a test.
 - All steps run, on new machines. It refuses --reuse, --resume, --failed,
   --no-recreate, --from and --until.
-- Shell commands run with `set -e` and `pipefail`. A writer that is cut off
-  by its reader, as in `… | grep -q`, has not failed.
+- Shell commands run with `set -e` and `pipefail` outside of multisuites too.
 
 The exit code of a weak pass is 10, or 3 if the file alone shows it.
 `accept_warnings: [CODE]` on a step, block or multisuite accepts one.

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use banquet_core::matrix::actions::{Effect, Form};
-use banquet_core::matrix::schema;
+use banquet_core::matrix::{WarningCode, schema};
 use banquet_core::registry::Registry;
 
 use super::excerpts::Excerpts;
@@ -101,10 +101,24 @@ pub fn warning(code: &str) -> Option<String> {
     let mut text = String::new();
     wrapped(&mut text, "", &format!("{code}, a warning: {meaning}"));
     text.push('\n');
-    let effect = "A test with this warning fails with --gate. \
+    let result = match WarningCode::from_name(code)? {
+        code if code.is_certain() => {
+            "It fails a multisuite if the kitchen is sure of it, and always with --gate."
+        }
+        WarningCode::FaultNotObserved => {
+            "It fails with --gate, and in a multisuite if no check follows any fault."
+        }
+        WarningCode::StaleRead => {
+            "It fails with --gate, and in a multisuite if the last read lacks the write."
+        }
+        _ => "A test with this warning fails only with --gate.",
+    };
+    let effect = format!(
+        "{result} \
         docs/guides/gate-warnings.md shows how to fix it. \
-        If the file is as you want it, add this key to the step, block or multisuite:";
-    wrapped(&mut text, "", effect);
+        If the file is as you want it, add this key to the step, block or multisuite:"
+    );
+    wrapped(&mut text, "", &effect);
     let _ = writeln!(text, "\n    accept_warnings: [{code}]");
     Some(text)
 }

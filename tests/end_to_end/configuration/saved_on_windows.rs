@@ -121,6 +121,7 @@ fn a_failing_script_that_another_program_starts_does_not_pass() {
     for (top, step) in [
         ("", format!("{{step: run, {command}}}")),
         ("", format!("{{step: exec a, {command}}}")),
+        ("", format!("{{step: wait a, {command}}}")),
         ("verifier: shell", format!("{{step: verify a, {command}}}")),
     ] {
         project(&format!("driver: exec\nprovisioner: dummy\n{top}"), &step)
@@ -136,20 +137,11 @@ fn a_failing_script_that_another_program_starts_does_not_pass() {
 fn misread_script_outside_of_a_check_gives_a_warning() {
     let command = "'find t -type f | xargs -n1 bash'";
     let warning = "the script t/x.sh has CRLF line ends";
-    for (top, step) in [
-        (
-            String::new(),
-            format!("{{step: wait a, command: {command}}}"),
-        ),
-        (
-            format!("lifecycle: {{post_converge: [{command}]}}"),
-            "sleep 1ms".into(),
-        ),
-    ] {
-        let project = project(&format!("driver: exec\nprovisioner: dummy\n{top}"), &step);
-        project.write("t/x.sh", "set -e\r\nfalse\r\necho done\r\n");
-        project.kitchen("test").succeeds().prints(warning);
-        project.write("t/x.sh", "set -e\necho done\n");
-        project.kitchen("test").succeeds().prints_no(warning);
-    }
+    let top =
+        format!("driver: exec\nprovisioner: dummy\nlifecycle: {{post_converge: [{command}]}}");
+    let project = project(&top, "converge a");
+    project.write("t/x.sh", "set -e\r\nfalse\r\necho done\r\n");
+    project.kitchen("test").succeeds().prints(warning);
+    project.write("t/x.sh", "set -e\necho done\n");
+    project.kitchen("test").succeeds().prints_no(warning);
 }

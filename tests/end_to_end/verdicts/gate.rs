@@ -138,19 +138,69 @@ fn mutate_reports_a_check_that_never_failed_and_fails_only_a_gate() {
     assert_eq!(report["warnings"][0]["step"][0], 4);
 }
 
-/// Members that are the workstation, with `steps`, tested as a gate.
-fn gate(steps: &str) -> Ran {
-    workstation("verifier: dummy", steps).kitchen("test --gate")
+/// Tests `steps` on members that are the workstation.
+fn test_step(step: &str) -> Ran {
+    workstation("verifier: dummy", &format!("  - {step}\n")).kitchen("test")
 }
 
 #[ignore_without("bash")]
 #[test]
-fn gate_notices_a_failure_on_the_left_of_a_pipe() {
-    gate("  - {step: run, command: 'false | cat'}\n")
+fn failure_on_the_left_of_a_pipe_is_noticed() {
+    test_step("{step: run, command: 'false | cat'}")
         .exits(10)
         .complains("`pipefail`");
-    let quoted = r#"  - {step: run, command: "echo 'a  $1\\tb' $# | cat"}"#;
-    gate(quoted).succeeds().prints("a  $1\tb 0");
+    let quoted = r#"{step: run, command: "echo 'a  $1\\tb' $# | cat"}"#;
+    test_step(quoted).succeeds().prints("a  $1\tb 0");
+}
+
+#[test]
+fn every_command_of_a_multisuite_stops_at_its_first_failure() {
+    for (step, code) in [
+        ("{step: run, command: CHECK}", 10),
+        ("{step: exec a, command: CHECK}", 10),
+        ("{step: wait a, command: CHECK, timeout: 1s}", 10),
+        ("{step: verify a, verifier: shell, command: CHECK}", 10),
+        ("{step: converge a, provisioner: shell, command: CHECK}", 11),
+        ("probe: {command: CHECK, count: 1}", 10),
+        ("heartbeat: {command: CHECK, count: 1}", 10),
+    ] {
+        test_step(&step.replace("CHECK", "'false; true'")).exits(code);
+        test_step(&step.replace("CHECK", "'set +e; false; true'")).succeeds();
+    }
+}
+
+#[test]
+fn run_takes_the_expectations_of_exec() {
+    for (expect, code) in [
+        ("{exit_code: 2, contains: ok}", 0),
+        ("{exit_code: 2, not_contains: ok}", 10),
+        ("{contains: ok}", 10),
+    ] {
+        test_step(&format!(
+            "{{step: run, command: 'echo ok; exit 2', expect: {expect}}}"
+        ))
+        .exits(code);
+    }
+}
+
+#[test]
+fn tests_count_as_run_if_any_multisuite_runs_them() {
+    let config = "driver: exec\nprovisioner: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]
+multisuites:\n- {name: first, steps: [STEP]}\n- {name: second, steps: [{step: exec a, command: ls}]}";
+    for (step, code) in [
+        ("verify a", 0),
+        (
+            "{step: run, command: sh test/integration/a/bash/a_test.sh}",
+            0,
+        ),
+        ("converge a", 3),
+    ] {
+        Project::new()
+            .file("kitchen.yml", &config.replace("STEP", step))
+            .file("test/integration/a/bash/a_test.sh", "true")
+            .kitchen("plan second --gate")
+            .exits(code);
+    }
 }
 
 #[test]

@@ -117,3 +117,29 @@ fn a_module_gives_the_login_of_a_windows_member() {
         .env("no_proxy", "127.0.0.1");
     project.kitchen("test").succeeds();
 }
+
+#[test]
+#[ignore = "needs winrm"]
+fn command_of_a_multisuite_stops_at_its_first_failure() {
+    let machine = StandIn::start("");
+    let step =
+        |command: &str, more: &str| format!("{{step: exec a, command: {command:?}, {more}}},");
+    let mut all = String::new();
+    for (command, code) in [
+        ("sh -c 'exit 3'; 'after'", 3),
+        ("if ($true) { $a = sh -c 'exit 4' }; 'after'", 4),
+        ("Get-Item /none; 'after'", 1),
+        ("Test-Path /none; 'after'", 1),
+        ("1 -eq 2", 1),
+    ] {
+        all += &step(command, &format!("expect_failure: {{exit_code: {code}}}"));
+    }
+    for command in [
+        "sh -c 'exit 3'; if ($LASTEXITCODE -ne 3) { exit 1 }; 'handled'",
+        "function f { 1 -eq 2 }; $a = f; 1..3 | Where-Object { $_ -eq 2 }",
+    ] {
+        all += &step(command, "");
+    }
+    all += &step("Test-Path /none", "expect: {contains: 'False'}");
+    steps(&machine, &all).kitchen("test").succeeds();
+}

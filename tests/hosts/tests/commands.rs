@@ -61,10 +61,9 @@ fn a_local_command_keeps_its_quotes_and_its_exit_code() {
 }
 
 #[test]
-fn a_gate_runs_local_checks() {
-    let project = Project::dummies("{step: run, command: 'banquet-probe print checked'}");
-    let project = project.env("KITCHEN_GATE", "1");
-    assert_has(&project.kitchen(&["test"], 0), r#"["checked"]"#);
+fn failure_before_a_pipe_does_not_pass() {
+    let project = Project::dummies("{step: run, command: '(exit 7) | sort'}");
+    project.kitchen(&["test"], if os::IS_WINDOWS { 3 } else { 10 });
 }
 
 #[test]

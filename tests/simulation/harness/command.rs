@@ -174,8 +174,7 @@ async fn execute(
     screen: &Screen,
 ) -> (Exit, Duration) {
     let options = run::Options {
-        gate: arguments.gate,
-        require_tests: arguments.require_tests || arguments.gate,
+        require_tests: arguments.require_tests,
         seed: arguments.seed,
         is_recorded: true,
         ..run::Options::default()
@@ -211,7 +210,8 @@ async fn execute(
     let Ok((summary, ())) = tokio::time::timeout(DEADLINE, work).await else {
         panic!("the run did not end:\n{}", screen.take().all);
     };
-    assert_same_judgement(session, &summary, &warnings, arguments.gate);
+    let is_gate = arguments.gate || session.matrix().gate;
+    assert_same_judgement(session, &summary, &warnings, is_gate);
     let exit = report.cause().map_or(Exit::Success, Exit::from);
     (exit, started.elapsed())
 }

@@ -375,6 +375,8 @@ pub(super) fn plan_only_cluster(session: &Session, command: Command) -> Result<P
     let options = plan::Options {
         destroy: plan::DestroyPolicy::Never,
         reuse: Some(false),
+        no_gate: true,
+        only_warns: true,
         ..plan::Options::default()
     };
     session.plan(&selection, command, &options)

@@ -10,6 +10,7 @@ use crate::Session;
 use crate::config::{Config, Problem, Severity};
 use crate::matrix::{Cluster, Instance, Selection};
 use crate::plan::{Command, Facts, Obstacle, Options, Plan, Planner, Subject};
+use crate::verdict::rules::review_plan;
 
 impl Session {
     /// The errors for which `command` must not start on `selection`: the configuration is known to
@@ -68,6 +69,23 @@ impl Preflight<'_> {
         let suspects = self.planner.suspect_instances(new);
         let subjects = suspects.cloned().map(Subject::Instance);
         self.problems(&Vec::from_iter(subjects), false)
+    }
+
+    /// The warnings for which `kitchen test` refuses a cluster, as errors.
+    pub fn check_verdicts(&self, clusters: &[Arc<Cluster>]) -> Vec<Problem> {
+        let subjects: Vec<_> = clusters.iter().cloned().map(Subject::Cluster).collect();
+        let Ok(mut plan) = self
+            .planner
+            .plan(&subjects, Command::Test, &Options::default())
+        else {
+            return Vec::new();
+        };
+        for task in &mut plan.tasks {
+            task.obstacles.clear();
+            task.weak_passes = review_plan(task, self.planner.matrix, Command::Test);
+            task.refuse_weak_passes();
+        }
+        obstacle_problems(&plan, self.config)
     }
 
     fn problems(&self, subjects: &[Subject], obstacles: bool) -> Vec<Problem> {

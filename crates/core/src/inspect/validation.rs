@@ -155,6 +155,7 @@ fn check_matrix(config: &Config, registry: &Registry, problems: &mut Vec<Problem
         };
         let preflight = Preflight { config, planner };
         let mut found = preflight.check_clusters(&matrix.clusters);
+        found.extend(preflight.check_verdicts(&matrix.clusters));
         found.extend(preflight.check_standalone_instances());
         let known: HashSet<&String> = problems.iter().map(|it| &it.message).collect();
         found.retain(|problem| !known.contains(&problem.message));

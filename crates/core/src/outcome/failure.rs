@@ -22,7 +22,7 @@ pub(crate) struct Failure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
     Ordinary,
-    /// All steps have passed, and only the gate has failed.
+    /// All steps have passed, and a warning has failed the task.
     WeakPass,
     /// A stall of the kitchen can explain it.
     Stalled,

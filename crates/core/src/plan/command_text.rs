@@ -29,29 +29,36 @@ const CLIENTS: [&str; 10] = [
     "ldapsearch",
 ];
 
-/// The command that decides the result of an action, if a POSIX shell runs it. It may be the `command`
-/// of a provisioner or verifier.
+/// The command that decides the result of an action, if a POSIX shell runs it.
 pub(crate) fn posix_command(
     registry: &Registry,
     action: &Action,
     member: Option<&Instance>,
     step: Option<&Step>,
 ) -> Option<String> {
-    let is_posix = |on: Option<&Instance>| on.map_or(!IS_WINDOWS, |it| it.shell() == Shell::Posix);
+    let (command, shell) = deciding_command(registry, action, member, step)?;
+    shell
+        .map_or(!IS_WINDOWS, |shell| shell == Shell::Posix)
+        .then_some(command)
+}
+
+/// The command that decides the result of an action, and its shell unless it runs on the workstation.
+/// It may be the `command` of a provisioner or verifier.
+pub(super) fn deciding_command(
+    registry: &Registry,
+    action: &Action,
+    member: Option<&Instance>,
+    step: Option<&Step>,
+) -> Option<(String, Option<Shell>)> {
     if let Some((kind, member)) = action.form.user_code().zip(member) {
         let changed = member.seen_by(step);
         let plugin = changed.plugin(kind);
-        let is_remote = || registry.placement(kind, plugin) != Placement::LocalCommand;
-        let command = plugin
-            .section
-            .values
-            .get("command")
-            .and_then(|it| it.as_str());
-        let command = command.filter(|_| is_posix(is_remote().then_some(member)));
-        return command.map(String::from);
+        let command = plugin.section.values.get("command")?.as_str()?;
+        let is_remote = registry.placement(kind, plugin) != Placement::LocalCommand;
+        return Some((command.into(), is_remote.then(|| member.shell())));
     }
-    let behavior = step.filter(|_| is_posix(member))?.behavior();
-    behavior.deciding_command().map(String::from)
+    let command = step?.behavior().deciding_command()?;
+    Some((command.into(), member.map(Instance::shell)))
 }
 
 /// The directory in which the command of [`posix_command`] starts, relative to the project. `None` if

@@ -19,6 +19,8 @@ pub(crate) fn record_outline(task: &Task, record: &mut dyn FnMut(&[usize], Obser
 fn outline_task(task: &Task) -> Outline {
     let mut outline = Outline {
         warnings: task.weak_passes.clone(),
+        only_warns: task.only_warns,
+        is_partial: !task.begins_anew() || !task.runs_all_steps(),
         ..Outline::default()
     };
     for member in task.subject.members() {

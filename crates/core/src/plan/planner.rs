@@ -29,6 +29,12 @@ impl Planner<'_> {
         command: Command,
         options: &Options,
     ) -> Result<Vec<Task>, Error> {
+        let is_gate =
+            options.gate || (command == Command::Test && self.matrix.gate && !options.no_gate);
+        if is_gate && (options.keeps_machines() || options.until.is_some()) {
+            return Err(Error::PartialGate);
+        }
+        let is_judged = matches!(command, Command::Test | Command::Verify | Command::Converge);
         let mut tasks = Vec::with_capacity(subjects.len());
         let mut clusters = ClusterReader::new(table);
         for subject in subjects {
@@ -70,10 +76,12 @@ impl Planner<'_> {
             task.reuse = command == Command::Test
                 && !options.keeps_machines()
                 && !subject.is_member()
-                && !options.gate
+                && !is_gate
                 // The inputs of a step are read from the working tree.
                 && task.cluster.as_ref().is_none_or(|cluster| cluster.first_release().is_empty())
                 && options.reuse.unwrap_or(self.matrix.keeping.reuse);
+            task.is_gate = is_gate;
+            task.only_warns = options.only_warns || !is_judged || task.cluster.is_none();
             task.omits_cluster = command == Command::Test
                 && subject.is_member()
                 && task.cluster.as_ref().is_some_and(|cluster| {
@@ -89,6 +97,7 @@ impl Planner<'_> {
             self.check(&mut task, command);
             tasks.push(task);
         }
+        self.excuse_tests_run_elsewhere(&mut tasks, &mut clusters);
         if options.failed && tasks.is_empty() {
             return Err(Error::NothingFailed);
         }

@@ -69,8 +69,13 @@ pub struct Options {
     pub reuse: Option<bool>,
     /// The name for the commands `snapshot` and `restore`.
     pub snapshot: String,
-    /// The mode for release gates: a weak pass that the plan shows is an obstacle, and nothing is reused.
+    /// Makes the run a release gate: each warning fails it, and nothing is reused. A test is also a
+    /// gate if the file says so.
     pub gate: bool,
+    /// Ignores `gate` of the file.
+    pub no_gate: bool,
+    /// For a caller that judges the timeline itself: no warning fails the run.
+    pub only_warns: bool,
 }
 
 impl Options {
@@ -100,6 +105,9 @@ pub enum Error {
         /// Number of the last one.
         until: usize,
     },
+    /// A gate was asked to leave out a part of the test.
+    #[error("a gate runs all steps on new machines; set `no_gate` to run a part of the test")]
+    PartialGate,
     /// `--failed` has nothing to run.
     #[error(
         "no failed step is known for the machines that exist: run `kitchen test` without `--failed`"

@@ -91,6 +91,10 @@ pub struct Task {
     pub(crate) hosts: Vec<String>,
     /// The weak passes that the plan alone shows. [`Session::plan`](crate::Session::plan) finds them.
     pub weak_passes: Vec<WeakPass>,
+    /// Whether it runs as a release gate.
+    pub(crate) is_gate: bool,
+    /// Whether no warning fails it, unless it is a gate.
+    pub(crate) only_warns: bool,
     /// Whether it goes on after steps that passed in an earlier run.
     pub(crate) resumes: bool,
     /// Whether it is the task of `kitchen step`.
@@ -105,17 +109,17 @@ pub struct Task {
     pub(crate) read_action: fn(&Step) -> tree::Action,
 }
 
-/// Something that a task does not run. Directories are as they are shown to the user.
+/// Something that a task does not run. Directories are relative to the project, if they are in it.
 #[derive(Clone, Debug)]
 pub(crate) enum Gap {
     ShadowedTests {
         step: Vec<usize>,
-        directory: String,
+        directory: PathBuf,
         chosen: String,
     },
     UnverifiedTests {
         suite: String,
-        directory: String,
+        directory: PathBuf,
     },
     IgnoredSetting {
         step: Vec<usize>,
@@ -133,6 +137,11 @@ pub(crate) enum Gap {
         description: String,
         /// Whether it is a list with `&&`, and not a negated command.
         is_list: bool,
+    },
+    /// A local check on Windows.
+    IgnoredByCmd {
+        step: Vec<usize>,
+        operator: char,
     },
 }
 
@@ -156,6 +165,8 @@ impl Task {
             command_facts: HashMap::new(),
             hosts: Vec::new(),
             weak_passes: Vec::new(),
+            is_gate: false,
+            only_warns: false,
             resumes: false,
             is_single_step: false,
             keeps_held_faults: false,
@@ -179,9 +190,14 @@ impl Task {
         self.cluster.as_ref()?.member(step.suite.as_ref()?)
     }
 
-    /// For a gate: turns the weak passes that the plan shows into obstacles.
+    /// Turns the weak passes that the plan shows into obstacles, if they would fail the run.
     pub(crate) fn refuse_weak_passes(&mut self) {
-        for warning in std::mem::take(&mut self.weak_passes) {
+        let is_gate = self.is_gate;
+        let refused: Vec<_> = self
+            .weak_passes
+            .extract_if(.., |warning| is_gate || warning.fails)
+            .collect();
+        for warning in refused {
             let node = self
                 .cluster
                 .as_ref()
@@ -194,15 +210,19 @@ impl Task {
                     warning.code
                 ));
             }
-            let (code, message) = (warning.code, warning.message);
-            let message = format!("a gate allows no weak pass: warning[{code}]: {message}");
+            let reason = if warning.fails {
+                "a pass would mean nothing"
+            } else {
+                "a gate allows no weak pass"
+            };
+            let message = format!("{reason}: warning[{}]: {}", warning.code, warning.message);
             let at = node.and_then(StepNode::origin).cloned();
             self.obstacles
                 .push(Obstacle::new(message, hints).in_files_at(at));
         }
     }
 
-    /// Names the members that have no machine. The examples of the RFC name no driver, and must run.
+    /// Names the members that have no machine.
     pub(crate) fn missing_driver(&self) -> Option<String> {
         let members = self
             .cluster

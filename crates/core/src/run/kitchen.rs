@@ -109,7 +109,7 @@ pub struct Options {
     pub seed: u32,
     /// Whether the caller keeps a record. Without one, files of members go to the logs.
     pub is_recorded: bool,
-    /// The mode for release gates: a weak or flaky pass fails, and shell commands end at the first error.
+    /// The mode for release gates: each warning fails the run. The plan of a gate sets it too.
     pub gate: bool,
 }
 

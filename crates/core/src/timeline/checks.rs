@@ -87,7 +87,10 @@ pub enum Fact {
         member: String,
         file: String,
     },
+    /// Reads have lacked a value that a later one has.
     StaleReads(String),
+    /// The last read lacks a value.
+    StaleLastRead(String),
     /// `observer` is `heartbeat` or `workload`.
     EndedEarly {
         // With the full path, serde does not try to borrow it from the input.

@@ -123,7 +123,7 @@ pub enum Observed {
     UnitsNotRead {
         member: String,
     },
-    /// The run has only warned of something that ends a gate at once.
+    /// The run has only warned that no test has run, which ends a gate at once.
     Tolerated {
         message: String,
     },
@@ -155,6 +155,11 @@ pub enum Observed {
     },
     /// The fault of this step misses a part of its target, or has stopped acting.
     FaultIneffective {
+        message: String,
+        help: String,
+    },
+    /// As `FaultIneffective`, if the kitchen only suspects it.
+    FaultDoubtful {
         message: String,
         help: String,
     },
@@ -194,4 +199,14 @@ pub enum Observed {
     /// A kind of a later version.
     #[serde(other)]
     Unknown,
+}
+
+impl Observed {
+    pub(crate) fn missed_fault(message: String, help: String, is_certain: bool) -> Self {
+        if is_certain {
+            Self::FaultIneffective { message, help }
+        } else {
+            Self::FaultDoubtful { message, help }
+        }
+    }
 }

@@ -15,6 +15,12 @@ pub struct Outline {
     pub accepted: Vec<String>,
     /// The weak passes that the plan alone has shown.
     pub warnings: Vec<WeakPass>,
+    /// Whether no warning fails the run unless it is a gate, as outside of multisuites.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_warns: bool,
+    /// Whether the run leaves out steps, or uses the machines of an earlier one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
     /// The keys are paths. Each step has a line of its own in the file.
     #[serde(skip)]
     pub steps: BTreeMap<Vec<usize>, StepOutline>,
@@ -84,6 +90,21 @@ impl Outline {
         self.members
             .get(instance)
             .map_or(instance, |member| &member.suite)
+    }
+
+    /// Whether the suites of two instances differ only in their numbers, as web1 and web2 do.
+    pub fn are_alike<'a>(&'a self, first: &'a str, second: &'a str) -> bool {
+        let stem = |name| {
+            self.suite_of(name)
+                .trim_end_matches(|last: char| last.is_ascii_digit())
+        };
+        stem(first) == stem(second)
+    }
+
+    /// Whether a block such as `during` holds the step at `path`.
+    pub fn is_in_background_block(&self, path: &[usize]) -> bool {
+        let mut blocks = (1..path.len()).filter_map(|end| self.steps.get(&path[..end]));
+        blocks.any(|block| block.background.is_some())
     }
 
     /// Whether the two steps are in branches of a block that overlap in time.

@@ -49,9 +49,36 @@ pub fn find_problem(line: &str) -> Option<&'static str> {
     }
 }
 
+/// The first `&` or `|` of `line` whose left side can fail unnoticed. A search on the right of a pipe
+/// fails if it gets no input.
+pub fn find_lossy_operator(line: &str) -> Option<char> {
+    let mut unquoted: String = line.split('"').step_by(2).collect();
+    for harmless in ["^&", "^|", "&&", "||", ">&"] {
+        unquoted = unquoted.replace(harmless, " ");
+    }
+    let is_search = |command: &str| command.trim_start().to_lowercase().starts_with("find");
+    if unquoted.contains('&') {
+        Some('&')
+    } else {
+        (!unquoted.split('|').skip(1).all(is_search)).then_some('|')
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn operators_that_lose_a_failure_are_found() {
+        for (line, operator) in [
+            ("a & b", Some('&')),
+            ("a | sort", Some('|')),
+            ("a 2>&1 && b || c ^& \"d & e | f\"", None),
+            ("a | FINDSTR ok", None),
+        ] {
+            assert_eq!(find_lossy_operator(line), operator, "{line}");
+        }
+    }
 
     #[test]
     fn lists_of_commands_for_a_posix_shell_are_found() {

@@ -94,6 +94,12 @@ pub fn find_shell_problem(line: &str) -> Option<&'static str> {
     IS_WINDOWS.then(|| cmd::find_problem(line)).flatten()
 }
 
+/// The operator in the user's `line` before which the shell of [`shell`] loses a failure, even with
+/// [`stop_locally_on_error`](crate::shell::stop_locally_on_error).
+pub fn find_lossy_operator(line: &str) -> Option<char> {
+    IS_WINDOWS.then(|| cmd::find_lossy_operator(line)).flatten()
+}
+
 /// `words` as a command line for the shell of [`shell`].
 pub fn join(words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let quoted = words.into_iter().map(|it| quote(it.as_ref()).into_owned());

@@ -1,13 +1,15 @@
 //! The small commands that the kitchen and its plugins need on every machine, in both shells.
 
-mod gate;
+mod errexit;
 pub mod unlisted;
 
 use banquet_sdk::{Exec, Shell};
 use serde_json::json;
 use shell_words::quote;
 
-pub use self::gate::{GATE_VARIABLE, stop_locally_on_error_in_gate, stop_on_error_in_gate};
+pub use self::errexit::{
+    ERREXIT_VARIABLE, GATE_VARIABLE, stop_locally_on_error, stop_on_error, stop_on_error_or_false,
+};
 use crate::powershell;
 
 /// `text` as one word of a POSIX shell, always in single quotes. Without them, bash would expand

@@ -84,7 +84,7 @@ pub(super) fn judge(
     }
     if is_new_gate {
         say(
-            "The run was not a gate: its commands ran without `set -e` and `pipefail`, and warnings about its files did not stop it.",
+            "The run was not a gate: warnings about its files did not stop it, and commands outside of multisuites ran without `set -e`.",
         );
     }
     let failed = |error| CliError::failed(Exit::Infrastructure, "copy the record", error);

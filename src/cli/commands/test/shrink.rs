@@ -18,8 +18,7 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
     let (session, plan) = (&loaded.session, plan(&loaded, test)?);
     let mut goes = Options {
         wait: test.pace.wait,
-        gate: loaded.is_gate,
-        require_tests: test.require_tests || loaded.is_gate,
+        require_tests: test.require_tests,
         debug: test.pace.debug,
         ..Options::default()
     };
@@ -71,7 +70,6 @@ fn plan(loaded: &Loaded, test: &Test) -> Result<Plan, CliError> {
     refuse(loaded.session.preflight(Command::Test, &selection))?;
     let mut how = test.part.options(test.destroy);
     how.destroy = DestroyPolicy::Always;
-    how.gate = loaded.is_gate;
     let mut plan = loaded.session.plan(&selection, Command::Test, &how)?;
     plan.tasks.retain(|task| !Suspect::all(task).is_empty());
     refuse(obstacle_problems(&plan, loaded.session.configuration()))?;

@@ -130,7 +130,7 @@ pub enum ActionKind {
 }
 
 /// What must come of a command.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Expect {
     /// The exit code with which the command must end.
     pub exit_code: i32,

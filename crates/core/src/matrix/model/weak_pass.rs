@@ -68,9 +68,31 @@ impl WarningCode {
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|code| code.name() == name)
     }
+
+    /// Whether it says that the system broke or that a check did not count. The others are advice,
+    /// which a sound test can get too.
+    pub fn is_certain(self) -> bool {
+        matches!(
+            self,
+            Self::MemberDown
+                | Self::UnsteadyService
+                | Self::StaleLogLine
+                | Self::IgnoredNegation
+                | Self::IgnoredExpect
+                | Self::IgnoredSetting
+                | Self::NoDriver
+                | Self::CutOff
+                | Self::ChecksNotReached
+                | Self::PassedAfterFault
+                | Self::MemberNotTested
+                | Self::TestsNotRun
+                | Self::VerifierNotRun
+                | Self::FaultIneffective
+        )
+    }
 }
 
-/// A pass that lacks evidence. It fails the run only in the mode for release gates.
+/// A pass that lacks evidence. A gate fails on each of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WeakPass {
     /// A stable name such as `no-driver`. Later versions may add names.
@@ -82,6 +104,9 @@ pub struct WeakPass {
     pub message: String,
     /// How to fix the file.
     pub help: String,
+    /// Whether it fails the run without a gate too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fails: bool,
 }
 
 impl WeakPass {
@@ -96,7 +121,13 @@ impl WeakPass {
             step: step.to_vec(),
             message,
             help: help.into(),
+            fails: code.is_certain(),
         }
+    }
+
+    /// For a warning that is more or less certain than others with its code.
+    pub(crate) fn fails_if(self, fails: bool) -> Self {
+        Self { fails, ..self }
     }
 }
 

@@ -106,12 +106,22 @@ fn find_omissions(
         let of_platform = outsiders.entry(&instance.platform).or_default();
         of_platform.push(instance);
     }
+    // A verifier counts as run if any cluster runs it.
+    let mut verified = HashSet::new();
+    for cluster in &matrix.clusters {
+        let members = cluster.members.iter();
+        for suite in members.filter_map(|it| suites.get(it.suite.as_str())) {
+            if !verified.contains(suite.name) && !omits_verifier(cluster, suite.name, suite.node) {
+                verified.insert(suite.name);
+            }
+        }
+    }
     let mut all = HashMap::new();
     for cluster in &matrix.clusters {
         let members = cluster.members.iter();
         let members = members.filter_map(|it| suites.get(it.suite.as_str()));
         let mut unverified: Vec<_> = members
-            .filter(|suite| omits_verifier(cluster, suite.name, suite.node))
+            .filter(|suite| !verified.contains(suite.name))
             .collect();
         unverified.sort_by_key(|suite| suite.first);
         let mut omissions: Vec<_> = unverified

@@ -36,10 +36,12 @@ impl Reader<'_> {
         Some(Parsed { filter, body })
     }
 
-    /// The steps below `key`.
+    /// The step or the steps below `key`.
     pub fn steps_at(&mut self, key: &str, map: &Map, node: &Node) -> Option<Vec<Parsed>> {
         let value = &map.get(key)?.node;
-
+        if value.as_map().is_some() || value.as_str().is_some() {
+            return self.node(value).map(|step| vec![step]);
+        }
         match value.as_list() {
             Some(list) if !list.is_empty() => Some(self.list(list)),
             list => {

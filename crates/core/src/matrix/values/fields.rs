@@ -137,6 +137,10 @@ impl<'a, 'p> Fields<'a, 'p> {
         else {
             return self.port(key).into_iter().collect();
         };
+        let misread = list
+            .iter()
+            .filter_map(|node| notation::warning(key, node, Quantity::Port, self.sources));
+        self.problems.list.extend(misread);
         let ports = list
             .iter()
             .filter_map(|node| self.parse_value(key, node, values::parse_port));

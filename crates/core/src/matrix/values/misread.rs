@@ -33,6 +33,17 @@ pub(in crate::matrix) fn check(
             .list
             .extend(warning(key, &entry.node, Quantity::Number, sources));
     }
+    // Each of the suites that a `count` has made has that key.
+    let mut counts: Vec<&Node> = items(tree, "suites")
+        .iter()
+        .filter_map(|suite| suite.get("count"))
+        .collect();
+    counts.dedup_by_key(|count| count.span);
+    for count in counts {
+        problems
+            .list
+            .extend(warning("count", count, Quantity::Number, sources));
+    }
     problems
         .list
         .extend(of_instances(instances, plugins, sources));

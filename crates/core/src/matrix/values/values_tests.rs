@@ -149,6 +149,10 @@ fn misread_numbers_of_steps_get_one_warning() {
             "`010` in `retries` is read as 8. Write `10` or `8`, without a leading zero.",
         ),
         (
+            "{step: drop db, percent: 1, port: [22, 010]}",
+            "`010` in `port` is read as 8. Write `10` or `8`, without a leading zero.",
+        ),
+        (
             "{step: drop db, percent: 010}",
             "`010` in `percent` is read as 10. Write `10`, without a leading zero.",
         ),

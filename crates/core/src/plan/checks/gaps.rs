@@ -2,7 +2,7 @@
 //! each gap into a warning.
 
 use std::collections::HashSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::Tests;
@@ -11,10 +11,11 @@ use banquet_sdk_tools::lookup::shown;
 use super::negations::ignored_negations;
 use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Kind};
+use crate::plan::command_text::deciding_command;
 use crate::plan::planner::Planner;
-use crate::plan::request::Command;
+use crate::plan::request::{Command, Options};
 use crate::plan::task::{Gap, Sought};
-use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task};
+use crate::plan::tree::{Action, Cluster, ClusterReader, Item, Step, StepNode, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
@@ -49,6 +50,55 @@ impl Planner<'_> {
         gaps
     }
 
+    /// Tests count as run if any multisuite of the file runs them, whether or not it is selected.
+    pub(in crate::plan) fn excuse_tests_run_elsewhere(
+        &self,
+        tasks: &mut [Task],
+        clusters: &mut ClusterReader,
+    ) {
+        let gaps = tasks.iter().flat_map(|task| &task.gaps);
+        let mut unrun: HashSet<PathBuf> = gaps.filter_map(directory_of_gap).cloned().collect();
+        for cluster in &self.matrix.clusters {
+            if unrun.is_empty() {
+                break;
+            }
+            let cluster = clusters.read(cluster);
+            let Ok(mut task) = self.cluster(&cluster, Command::Test, &Options::default()) else {
+                continue;
+            };
+            self.look_for_tests(&mut task);
+            let named = self.list_named_test_paths(&task, &cluster);
+            unrun.retain(|directory| {
+                let directory = self.project.root.join(directory);
+                let is_named =
+                    |path: &PathBuf| directory.starts_with(path) || path.starts_with(&directory);
+                !runs_tests_in(&task, &directory) && !named.iter().any(is_named)
+            });
+        }
+        for task in tasks {
+            task.gaps
+                .retain(|gap| directory_of_gap(gap).is_none_or(|path| unrun.contains(path)));
+        }
+    }
+
+    /// The paths in the project's tests that a command of `cluster` names, as in `pytest test/integration`.
+    fn list_named_test_paths(&self, task: &Task, cluster: &Cluster) -> Vec<PathBuf> {
+        let mut paths = Vec::new();
+        cluster.visit_nodes(&mut |_, node| {
+            let StepNode::Step(step) = node else {
+                return;
+            };
+            let member = task.member_of(step).map(AsRef::as_ref);
+            let command = deciding_command(self.registry, &step.action, member, Some(step));
+            let command = command.map(|(line, _)| line).unwrap_or_default();
+            let words =
+                command.split(|letter: char| letter.is_whitespace() || "'\"*;".contains(letter));
+            let named = words.map(|word| self.project.root.join(word));
+            paths.extend(named.filter(|path| path.starts_with(&self.project.test_dir)));
+        });
+        paths
+    }
+
     fn gaps_of_action(
         &self,
         task: &Task,
@@ -70,9 +120,9 @@ impl Planner<'_> {
         let unused = shadowed
             .iter()
             .filter(|directory| !runs_tests_in(task, directory));
-        let gap = |directory: &std::path::PathBuf| Gap::ShadowedTests {
+        let gap = |directory: &PathBuf| Gap::ShadowedTests {
             step: path.to_vec(),
-            directory: shown(directory, &self.project.root),
+            directory: shown(directory, &self.project.root).into(),
             chosen: shown(chosen, &self.project.root),
         };
         unused.map(gap).collect()
@@ -133,7 +183,7 @@ impl Planner<'_> {
         gaps
     }
 
-    fn test_directory(&self, member: &Instance, name: &str) -> Option<String> {
+    fn test_directory(&self, member: &Instance, name: &str) -> Option<PathBuf> {
         let sought = Sought {
             names: vec![name.to_owned()],
             ..Sought::default()
@@ -142,7 +192,7 @@ impl Planner<'_> {
             Tests::Directory {
                 directory, files, ..
             } if !files.is_empty() && directory.starts_with(self.project.test_dir.join(name)) => {
-                Some(shown(directory, &self.project.root))
+                Some(shown(directory, &self.project.root).into())
             }
             _ => None,
         }
@@ -184,4 +234,13 @@ fn runs_tests_in(task: &Task, directory: &Path) -> bool {
     task.tests
         .values()
         .any(|found| found.files.iter().any(|file| file.starts_with(directory)))
+}
+
+fn directory_of_gap(gap: &Gap) -> Option<&PathBuf> {
+    match gap {
+        Gap::ShadowedTests { directory, .. } | Gap::UnverifiedTests { directory, .. } => {
+            Some(directory)
+        }
+        _ => None,
+    }
 }

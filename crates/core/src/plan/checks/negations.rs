@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::lookup::{files_in, shown};
+use banquet_sdk_tools::os::find_lossy_operator;
 use banquet_sdk_tools::script::IgnoredFailure;
 use serde_json::Value;
 
 use crate::matrix::Instance;
-use crate::plan::command_text::{local_directory, posix_command};
+use crate::plan::command_text::{deciding_command, local_directory, posix_command};
 use crate::plan::task::Gap;
 use crate::plan::tree::{Action, Item, Step, StepNode, Task};
 use crate::registry::Registry;
@@ -30,6 +31,7 @@ pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -
         })
     };
     let mut gaps = Vec::new();
+    let mut gaps_of_cmd = Vec::new();
     let mut add = |path: &[usize], found: Option<IgnoredFailure>, owner: Option<&str>| {
         let Some(found) = found else {
             return;
@@ -59,6 +61,13 @@ pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -
                 {
                     let member = task.member_of(step).map(AsRef::as_ref);
                     add(path, find(&step.action, member, Some(step)), None);
+                    if let Some((line, None)) =
+                        deciding_command(registry, &step.action, member, Some(step))
+                        && let Some(operator) = find_lossy_operator(&line)
+                    {
+                        let step = path.to_vec();
+                        gaps_of_cmd.push(Gap::IgnoredByCmd { step, operator });
+                    }
                 }
             }),
             _ => {}
@@ -75,6 +84,7 @@ pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -
             add(&[], found, Some(&ready.text));
         }
     }
+    gaps.extend(gaps_of_cmd);
     gaps
 }
 

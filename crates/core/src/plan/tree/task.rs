@@ -90,6 +90,17 @@ impl Task {
         })
     }
 
+    /// True for an instance outside of clusters.
+    pub fn runs_all_steps(&self) -> bool {
+        let steps = self
+            .items
+            .iter()
+            .filter(|item| matches!(item, Item::Step { .. }));
+        self.cluster
+            .as_ref()
+            .is_none_or(|cluster| steps.count() == cluster.steps.len())
+    }
+
     /// Whether anything in it gives a verdict.
     pub fn checks(&self) -> bool {
         self.items.iter().any(|item| match item {

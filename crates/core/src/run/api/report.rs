@@ -48,12 +48,10 @@ impl<'a> ReportService<'a> {
             .await;
     }
 
-    /// For the `output` of a command that was not printed.
-    pub async fn warn_of_misread_script(self, output: &str) {
+    /// Fails if the `output` of a check, which was not printed, shows that a shell has misread a script.
+    pub fn check_scripts_in(self, output: &str) -> Result<(), Failure> {
         let script = output.lines().find_map(misread_script::find_script);
-        if let Some(script) = script {
-            self.warn(misread_script::warning(script)).await;
-        }
+        script.map(misread_script::failure).map_or(Ok(()), Err)
     }
 
     /// For a problem that outlasts the step.

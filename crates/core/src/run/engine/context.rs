@@ -6,7 +6,7 @@ use std::sync::Arc;
 use banquet_sdk::project_copy::{AWAITED_EXIT, HAS_HOST_PORTS};
 use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::Gather;
-use banquet_sdk_tools::shell::GATE_VARIABLE;
+use banquet_sdk_tools::shell::{ERREXIT_VARIABLE, GATE_VARIABLE};
 
 use super::expression::has_expressions;
 use super::job::Job;
@@ -59,8 +59,8 @@ pub(crate) async fn context(
         set_step_variables(job, scope, &mut cx.environment);
     }
     cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
-    if job.run.options.gate {
-        cx.environment.insert(GATE_VARIABLE, "1");
+    for name in list_mode_variables(job) {
+        cx.environment.insert(name, "1");
     }
     let user = instance
         .transport
@@ -251,8 +251,18 @@ pub(crate) fn set_step_variables(job: &Job<'_>, scope: &Scope, environment: &mut
 pub(crate) fn on_workstation(job: &Job<'_>) -> Environment {
     let cluster = job.task.subject.name().to_owned();
     let mut own = BTreeMap::from([("KITCHEN_CLUSTER".to_owned(), cluster)]);
-    if job.run.options.gate {
-        own.insert(GATE_VARIABLE.into(), "1".into());
-    }
+    own.extend(list_mode_variables(job).map(|name| (name.into(), "1".into())));
     Environment::new(job.members.known().environment.clone(), own)
+}
+
+/// Whether the user's commands end at their first failure. Outside of multisuites, the last line
+/// decides, as in Test Kitchen.
+pub(crate) fn stops_on_error(job: &Job<'_>) -> bool {
+    job.run.options.gate || job.task.cluster.is_some()
+}
+
+fn list_mode_variables(job: &Job<'_>) -> impl Iterator<Item = &'static str> {
+    let gate = job.run.options.gate.then_some(GATE_VARIABLE);
+    let errexit = stops_on_error(job).then_some(ERREXIT_VARIABLE);
+    gate.into_iter().chain(errexit)
 }

@@ -146,7 +146,7 @@ impl<'a> Executor<'a> {
         Ok(())
     }
 
-    /// Reports the weak passes that the observations show. In a gate they fail the task.
+    /// Reports the weak passes that the observations show, which can fail the task.
     async fn judge(&self) -> Result<(), Failure> {
         let (job, run) = (&self.job, self.job.run);
         confirm_faults(job).boxed().await;
@@ -170,6 +170,13 @@ impl<'a> Executor<'a> {
         run.sink
             .report_weak_passes(job.task.subject.name(), &decision.warnings)
             .await;
+        if decision.failure.is_some()
+            && run.command == Command::Test
+            && job.task.whole_cluster().is_some()
+        {
+            // Otherwise `--resume` would find nothing left to run, and pass.
+            job.ledger.begin_with(Some(1))?;
+        }
         decision.failure.map_or(Ok(()), Err)
     }
 

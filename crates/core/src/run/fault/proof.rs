@@ -16,6 +16,15 @@ const CONFIRM_LIMIT: Duration = Duration::from_secs(20);
 impl FaultTarget<'_> {
     /// Gives the fault's step the warning `fault-ineffective`. `reason` is a clause, and `help` a sentence.
     pub async fn report_miss(&self, reason: &str, help: &str) {
+        self.report_effect(reason, help, true).await;
+    }
+
+    /// As [`Self::report_miss`], if the fault may have acted after all.
+    pub async fn report_doubt(&self, reason: &str, help: &str) {
+        self.report_effect(reason, help, false).await;
+    }
+
+    async fn report_effect(&self, reason: &str, help: &str, is_certain: bool) {
         let Machine { job, member, .. } = self.machine;
         let Some(step) = self.find_step() else {
             return;
@@ -24,7 +33,7 @@ impl FaultTarget<'_> {
         let is_known = job.recorder.read(|evidence| {
             evidence.entries.iter().any(|entry| {
                 entry.step == step
-                    && matches!(&entry.observed, Observed::FaultIneffective { message: known, .. } if *known == message)
+                    && matches!(&entry.observed, Observed::FaultIneffective { message: known, .. } | Observed::FaultDoubtful { message: known, .. } if *known == message)
             })
         });
         if is_known {
@@ -38,7 +47,7 @@ impl FaultTarget<'_> {
             report.note(message.clone()).await;
         }
         let help = help.into();
-        job.record(&step, Observed::FaultIneffective { message, help });
+        job.record(&step, Observed::missed_fault(message, help, is_certain));
     }
 
     /// The step that sets the fault. `None` for one that has failed, that a crashed run has left, or

@@ -9,7 +9,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::{stop_locally_on_error_in_gate, stop_on_error_in_gate};
+use banquet_sdk_tools::shell::{stop_locally_on_error, stop_on_error_or_false};
 
 use super::connect::connect;
 use super::member::Member;
@@ -103,11 +103,11 @@ impl Runner {
         }
     }
 
-    /// The command of a check, which ends at its first error in a gate.
+    /// The command of a check, which ends at its first error.
     pub fn check_command(&self, line: &str, shell: Shell) -> Exec {
         Exec::new(match self.place {
-            Place::Member(_) => stop_on_error_in_gate(line, shell, &self.environment),
-            Place::Workstation { .. } => stop_locally_on_error_in_gate(line, &self.environment),
+            Place::Member(_) => stop_on_error_or_false(line, shell, &self.environment),
+            Place::Workstation { .. } => stop_locally_on_error(line, &self.environment),
         })
     }
 

@@ -1,4 +1,4 @@
-//! Explains a failure that the gate's `pipefail` can have caused.
+//! Explains a failure that the kitchen's `pipefail` can have caused.
 
 use banquet_sdk_tools::script::simple_commands;
 
@@ -6,6 +6,7 @@ use crate::matrix::Instance;
 use crate::outcome::Failure;
 use crate::plan::tree::{Action, Step};
 use crate::plan::{posix_command, runs_one_of};
+use crate::run::engine::context::stops_on_error;
 use crate::run::engine::job::Job;
 
 /// The exit code of a program that SIGPIPE has ended.
@@ -18,7 +19,7 @@ pub(crate) fn explain_pipefail(
     step: Option<&Step>,
     mut failure: Failure,
 ) -> Failure {
-    if job.run.options.gate
+    if stops_on_error(job)
         && let Some(code) = failure.exit_code
         && let Some(command) = posix_command(job.registry(), action, member, step)
     {
@@ -29,12 +30,12 @@ pub(crate) fn explain_pipefail(
 
 /// A POSIX shell does not tell which part of a pipe has failed, so only a broken pipe is certain.
 fn find_hint(command: &str, exit_code: i32) -> Option<String> {
-    // With its own `pipefail`, the command fails outside of a gate too.
+    // With its own `pipefail`, the command fails without the kitchen too.
     if exit_code == 0 || command.contains("pipefail") || !command.replace("||", "").contains('|') {
         return None;
     }
     if exit_code == BROKEN_PIPE {
-        return Some("Exit code 141 is a broken pipe. A gate sets `pipefail`, and excuses it only in the command's own text, not in `eval` or a sourced file.".into());
+        return Some("Exit code 141 is a broken pipe. Commands run with `pipefail`, and the kitchen excuses that only in the command's own text, not in `eval` or a sourced file.".into());
     }
     let commands = simple_commands(command);
     let writer = commands
@@ -45,7 +46,7 @@ fn find_hint(command: &str, exit_code: i32) -> Option<String> {
     if exit_code == 1 && runs_one_of(last, &["grep"]) {
         return None;
     }
-    Some("A gate sets `pipefail`, so the exit code may be that of an earlier part of a pipe. If that part may fail, write `{ COMMAND || true; } | …`.".into())
+    Some("Commands run with `pipefail`, so the exit code may be that of an earlier part of a pipe. If that part may fail, write `{ COMMAND || true; } | …`.".into())
 }
 
 #[cfg(test)]

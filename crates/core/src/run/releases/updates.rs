@@ -66,10 +66,7 @@ pub(crate) async fn report_outdated(
     match driver.list_outdated(&cx, &member.state(), settings).await {
         Ok(outdated) => {
             for part in outdated {
-                let observed = Observed::FaultIneffective {
-                    message: part.message,
-                    help: part.help,
-                };
+                let observed = Observed::missed_fault(part.message, part.help, part.is_certain);
                 job.record(&scope.step, observed);
             }
         }

@@ -11,7 +11,6 @@ use crate::event::Cause;
 use crate::matrix::{Cluster, StepNode};
 use crate::outcome::Failure;
 use crate::plan::Subject;
-use crate::plan::tree::Item;
 use crate::reuse::{FailedRun, Files, Marks, Stage, stages};
 use crate::run::engine::job::Job;
 use crate::state::{ClusterRecord, Format};
@@ -117,7 +116,7 @@ pub(crate) fn store_result_for_reuse(
         return Ok(());
     };
     match result {
-        Ok(()) if runs_all_steps(job) => Marks::remove(&marks.failed()),
+        Ok(()) if job.task.runs_all_steps() => Marks::remove(&marks.failed()),
         Err(failure) if matches!(failure.cause, Cause::Verify | Cause::Converge) => {
             let mut reader = job.inputs(Files::new(key));
             let stages = stages(job.task);
@@ -129,17 +128,4 @@ pub(crate) fn store_result_for_reuse(
         }
         _ => Ok(()),
     }
-}
-
-fn runs_all_steps(job: &Job<'_>) -> bool {
-    let count = job
-        .task
-        .items
-        .iter()
-        .filter(|item| matches!(item, Item::Step { .. }))
-        .count();
-    job.task
-        .cluster
-        .as_ref()
-        .is_none_or(|cluster| count == cluster.steps.len())
 }

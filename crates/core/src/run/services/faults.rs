@@ -4,7 +4,6 @@ use banquet_sdk::{Discard, ErrorKind, Exec};
 
 use super::health::{check_services, is_service, network_owner};
 use crate::event::Cause;
-use crate::matrix::WarningCode;
 use crate::outcome::Failure;
 use crate::plan::Persistence;
 use crate::run::api::traits::Fault;
@@ -41,16 +40,8 @@ pub(crate) async fn affected_groups<'a>(
         group.retain(|it| !job.services.has_ended(&it.instance.suite));
         if group.is_empty() {
             let message = format!("`{text}` has no effect: the service {first} has already ended");
-            if job
-                .task
-                .cluster
-                .as_ref()
-                .is_some_and(|it| it.accepts(WarningCode::FaultIneffective, &scope.step))
-            {
-                job.note(scope, message).await;
-            } else {
-                report_no_effect(job, message).await?;
-            }
+            let help = "Set the fault before the service ends, or on another one.";
+            report_no_effect(job, scope, message, help).await;
             return Ok(None);
         }
     }
@@ -67,14 +58,11 @@ pub(crate) async fn affected_groups<'a>(
     with_network_owners(job, text, &affected).map(Some)
 }
 
-/// A step that does nothing is a warning, and fails a gate.
-pub(super) async fn report_no_effect(job: &Job<'_>, message: String) -> Result<(), Failure> {
-    if job.run.options.gate {
-        return Err(Failure::new(Cause::Verify, message));
-    }
-    job.warn(&message).await;
-    job.record(&[], Observed::Tolerated { message });
-    Ok(())
+/// Gives a step that does nothing the warning `fault-ineffective`.
+pub(super) async fn report_no_effect(job: &Job<'_>, scope: &Scope, message: String, help: &str) {
+    job.note(scope, message.clone()).await;
+    let help = help.into();
+    job.record(&scope.step, Observed::FaultIneffective { message, help });
 }
 
 /// Checked before the fault is recorded, because without a shell it could never be undone.

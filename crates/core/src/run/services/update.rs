@@ -70,7 +70,8 @@ pub(crate) async fn update_service(
         let suite = &instance.suite;
         let message =
             format!("`converge {suite}` has no effect: the service already has these settings");
-        report_no_effect(job, message).await?;
+        let help = "Let the cluster start with the old `image` or `environment`.";
+        report_no_effect(job, scope, message, help).await;
     }
     Ok(Some(changes))
 }

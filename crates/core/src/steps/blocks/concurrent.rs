@@ -13,7 +13,7 @@ impl DeclareBlock for Concurrent {
         example: "- name: both\n  timeout: 10m\n  concurrent:\n  - converge web1\n  - converge web2",
         block_keys: keys! {
             /// A block: these steps at the same time.
-            concurrent: List(&STEP);
+            concurrent: Either(&[List(&STEP), STEP]);
         },
         is_parallel: true,
         has_equal_branches: true,

@@ -44,11 +44,7 @@ impl DeclareBlock for During {
         }
         let steps = reader.steps_at("steps", map, node)?;
         let was_beside = std::mem::replace(&mut reader.beside, true);
-        let beside = if entry.node.as_map().is_some() || entry.node.as_str().is_some() {
-            reader.node(&entry.node).map(|step| vec![step])
-        } else {
-            reader.steps_at("during", map, node)
-        };
+        let beside = reader.steps_at("during", map, node);
         reader.beside = was_beside;
         let mut children = beside?;
         let count = children.len();

@@ -12,7 +12,7 @@ impl DeclareBlock for Sequence {
         example: "- repeat: 3\n  steps:\n  - reboot web1\n  - verify web1",
         block_keys: keys! {
             /// A block: these steps, one after another.
-            steps: List(&STEP);
+            steps: Either(&[List(&STEP), STEP]);
         },
         is_sequential: true,
         ..Form::new("steps: [STEP, …]")

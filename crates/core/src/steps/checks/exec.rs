@@ -1,19 +1,14 @@
 //! `exec`: a command on a member.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::first_line;
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_on_error_in_gate;
-use banquet_sdk_tools::tool::shorten_line;
+use banquet_sdk_tools::shell::{stop_on_error, stop_on_error_or_false};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
-use super::forbidden::{Forbidden, Found, Search};
-use super::http::pattern_of_step;
-use crate::config::Value;
+use super::expectation::{EXPECT, ExpectedOutput, list_texts, read_expect, review_expect};
+use super::forbidden::Forbidden;
 use crate::matrix::Expect;
 use crate::step::*;
 
@@ -32,19 +27,7 @@ impl Declare for Exec {
             /// The command, for a shell of the member.
             command: Text;
             ENVIRONMENT;
-            /// The expected result. A number is an exit code.
-            expect: Either(&[Integer, Object(keys! {
-                /// The exit code.
-                exit_code: Integer, default "0";
-                /// Text in the standard output.
-                contains: TEXT_OR_NUMBER;
-                /// A regular expression that matches the standard output.
-                matches: Text;
-                /// Text that is nowhere in the standard output.
-                not_contains: TEXT_OR_NUMBER;
-                /// A regular expression that matches nowhere in the standard output.
-                not_matches: Text;
-            })]), default "0";
+            EXPECT;
             TRANSPORT;
         },
         example: "- step: exec web1\n  command: uptime\n  expect: {exit_code: 0, matches: 'load average: \\d'}",
@@ -81,13 +64,9 @@ impl Describe for Exec {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        let expected = self.expect.contains.iter().chain(&self.expect.matches);
         Some(UserCommand {
             environment: Some(&self.environment),
-            expected: expected
-                .chain(self.forbidden.texts())
-                .map(String::as_str)
-                .collect(),
+            expected: list_texts(&self.expect, &self.forbidden),
             ..UserCommand::new(&self.command)
         })
     }
@@ -97,12 +76,7 @@ impl Describe for Exec {
     }
 
     fn review(&self, step: &Step, path: &[usize], _: &mut HashSet<String>) -> Option<WeakPass> {
-        let expects_any_failure =
-            step.options.expect_failure && step.options.failure_reason.is_none();
-        let message = "`expect` beside `expect_failure: true` is not the reason of the failure: any failure passes";
-        let help = "Write the reason as `expect_failure: {exit_code: …, contains: …}`, and remove `expect`.";
-        (expects_any_failure && self.has_expectation())
-            .then(|| WeakPass::new(WarningCode::IgnoredExpect, path, message.into(), help))
+        review_expect(step, path).filter(|_| self.has_expectation())
     }
 }
 
@@ -112,128 +86,33 @@ impl Execute for Exec {
         let scope = &cx.scope.for_check();
         let cx = cx.within(scope);
         let (machine, command) = (cx.machine()?, cx.expand_command(&self.command)?);
-        // The command may outlast a member that the expectation names.
-        let (contains, matches) = (
-            self.expect.contains.as_ref().map(|it| cx.expand(it)),
-            self.expect.matches.as_ref().map(|it| cx.expand(it)),
-        );
         let mut context = machine.command_context().await?;
         for (name, value) in &self.environment {
             context.environment.insert(name.as_str(), cx.expand(value)?);
         }
         let connection = machine.connect().await?;
         let mut line = Host::instance(&context).prepare(&command)?;
-        // `start` of a suite is not a check, and runs the same way in a gate.
+        // `start` of a suite is not a check, and runs as it is.
         if !cx.is_start_command() {
-            line = stop_on_error_in_gate(&line, context.shell(), &context.environment);
+            let make_strict = if self.has_expectation() {
+                stop_on_error
+            } else {
+                stop_on_error_or_false
+            };
+            line = make_strict(&line, context.shell(), &context.environment);
         }
-        let output = KeptOutput {
-            shown: context.output.clone(),
-            kept: Collect::default(),
-            search: Mutex::new(self.forbidden.start_search(cx)?),
-        };
+        let output = ExpectedOutput::new(cx, &self.expect, &self.forbidden, &*context.output)?;
         let exec = banquet_sdk::Exec::new(line).env(&context.environment);
         let status = connection.exec(&exec, &output).await?;
         scope.capture(Some(status.0), "");
         scope.check_scripts()?;
-        if status.0 != self.expect.exit_code {
-            let message = format!("exit code {}, expected {}", status.0, self.expect.exit_code);
-            let mut failure = mismatch(cx.step, &message)
-                .with_verdict(status.is_own_code())
-                .with_exit_code(Some(status.0));
+        if let Err(mut failure) = output.check_exit(cx.step, status) {
             failure.hints.extend(
                 first_line::on_machine(context.shell(), &command, &*connection, status).await,
             );
             return Err(failure);
         }
-        if let Some(found) = locked(&output.search).finish() {
-            return Err(forbidden_output(cx, &found));
-        }
-        check_output(
-            cx.step,
-            &output.kept.into_parts().0,
-            contains.transpose()?,
-            matches.transpose()?,
-        )
-    }
-}
-
-fn check_output(
-    step: &Step,
-    output: &str,
-    contains: Option<String>,
-    matches: Option<String>,
-) -> Result<(), Failure> {
-    if let Some(text) = contains
-        && !output.contains(&text)
-    {
-        return Err(mismatch(
-            step,
-            &format!("standard output does not contain {text:?}"),
-        ));
-    }
-    if let Some(pattern) = matches
-        && !pattern_of_step(&pattern, step)?.is_match(output)
-    {
-        return Err(mismatch(
-            step,
-            &format!("standard output does not match {pattern:?}"),
-        ));
-    }
-    Ok(())
-}
-
-fn forbidden_output(cx: StepContext<'_>, found: &Found) -> Failure {
-    // Masked first, because the masker does not recognise a part of a secret.
-    let line = cx.report().mask(&found.line);
-    mismatch(
-        cx.step,
-        &format!(
-            "standard output {}: {}",
-            found.description,
-            shorten_line(&line)
-        ),
-    )
-}
-
-fn mismatch(step: &Step, message: &str) -> Failure {
-    Failure::verdict(Cause::Verify, format!("{}: {message}", step.text))
-}
-
-fn read_expect(fields: &mut Fields<'_, '_>) -> (Expect, Forbidden) {
-    let (mut expect, mut forbidden) = (Expect::default(), Forbidden::default());
-    match fields.take("expect").map(|node| &node.value) {
-        None => {}
-        Some(Value::Scalar(_)) => expect.exit_code = fields.number("expect").unwrap_or_default(),
-        Some(_) => {
-            if let Some(mut inner) = fields.inner("expect") {
-                expect.exit_code = inner.number("exit_code").unwrap_or_default();
-                expect.contains = inner.text("contains");
-                expect.matches = inner.pattern("matches");
-                forbidden.not_contains = inner.text("not_contains");
-                forbidden.not_matches = inner.pattern("not_matches");
-                inner.finish("`expect`");
-            }
-        }
-    }
-    (expect, forbidden)
-}
-
-/// Shows what a command prints, and keeps the end of it for the expectation.
-struct KeptOutput {
-    shown: Arc<dyn Output>,
-    kept: Collect,
-    search: Mutex<Search>,
-}
-
-#[async_trait]
-impl Output for KeptOutput {
-    async fn line(&self, line: Line) {
-        if line.stream == Stream::Out {
-            locked(&self.search).add_line(&line.text);
-        }
-        self.kept.line(line.clone()).await;
-        self.shown.line(line).await;
+        output.check_output(cx)
     }
 }
 

@@ -4,6 +4,7 @@ mod command;
 pub(crate) mod exec;
 #[cfg(test)]
 pub(crate) mod exists;
+mod expectation;
 mod forbidden;
 pub(crate) mod heartbeat;
 mod http;

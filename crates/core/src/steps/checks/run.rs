@@ -1,18 +1,21 @@
 //! `run`: a command on the workstation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use banquet_sdk::releases::Release;
 use banquet_sdk::{ExitStatus, Output, Stdin};
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
+use banquet_sdk_tools::shell::stop_locally_on_error;
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line};
 use serde::{Deserialize, Serialize};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
+use super::expectation::{EXPECT, ExpectedOutput, list_texts, read_expect, review_expect};
+use super::forbidden::Forbidden;
 use super::reports::Reports;
+use crate::matrix::Expect;
 use crate::step::*;
 
 pub(crate) struct Run {
@@ -29,6 +32,8 @@ pub(crate) struct AddedKeys {
     /// Empty for the working tree.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     release: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    expect: Option<(Expect, Forbidden)>,
 }
 
 /// The words of the release at `key`.
@@ -38,7 +43,7 @@ pub(crate) fn read_release(fields: &mut Fields<'_, '_>, key: &'static str) -> Ve
 
 impl Declare for Run {
     const FORM: Form = Form {
-        meaning: "Runs a command on the workstation, which reaches the members. It must exit with 0.",
+        meaning: "Runs a command on the workstation, which reaches the members. It must exit with 0, unless `expect` says otherwise.",
         declared_keys: keys! {
             /// The command, for a shell.
             command: Text;
@@ -47,6 +52,7 @@ impl Declare for Run {
             /// The release whose directory and variables the command gets, in place of the project's.
             release: RELEASE, default "the working tree";
             ENVIRONMENT;
+            EXPECT;
             /// JUnit reports that the command writes, relative to its directory. The kitchen removes old
             /// ones first, and reports each test in them.
             junit: NAMES;
@@ -79,6 +85,7 @@ impl Declare for Run {
                     tap: fields.flag("tap"),
                 },
                 release: read_release(fields, "release"),
+                expect: Some(read_expect(fields)).filter(|expect| *expect != Default::default()),
             },
         })
     }
@@ -102,11 +109,23 @@ impl Describe for Run {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
+        let expect = self.added.expect.iter();
         Some(UserCommand {
             environment: Some(&self.environment),
             cwd: self.cwd.as_deref(),
+            expected: expect
+                .flat_map(|(expect, forbidden)| list_texts(expect, forbidden))
+                .collect(),
             ..UserCommand::new(&self.command)
         })
+    }
+
+    fn has_expectation(&self) -> bool {
+        self.added.expect.is_some()
+    }
+
+    fn review(&self, step: &Step, path: &[usize], _: &mut HashSet<String>) -> Option<WeakPass> {
+        review_expect(step, path).filter(|_| self.has_expectation())
     }
 }
 
@@ -141,14 +160,18 @@ impl Run {
         workstation.forget_checkpoints()?;
         let command = cx.expand_command(&self.command)?;
         let (variables, project) = (workstation.variables(), workstation.project());
-        let AddedKeys { reports, release } = &self.added;
+        let AddedKeys {
+            reports,
+            release,
+            expect,
+        } = &self.added;
         let release = workstation.locate_command(release, &command).await?;
         let directory = self
             .cwd
             .as_ref()
             .map_or_else(|| release.root.clone(), |cwd| release.root.join(cwd));
         let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
-        let line = stop_locally_on_error_in_gate(&line, &variables);
+        let line = stop_locally_on_error(&line, &variables);
         let mut process = process::unlisted_shell(&cx.dialer().local_prefix(scope).await?, &line);
         process.current_dir(&directory);
         process.envs(&variables);
@@ -160,19 +183,32 @@ impl Run {
         reports.remove_old(&directory)?;
         let watch: Watch<'_, String> = Watch::new(&output, cases::keep);
         let output: &dyn Output = if reports.tap { &watch } else { &output };
-        let exit = process::run(process, &Stdin::Empty, output)
-            .await
-            .and_then(|status| {
+        let expected = expect
+            .as_ref()
+            .map(|(expect, forbidden)| ExpectedOutput::new(cx, expect, forbidden, output));
+        let exit = match expected.transpose()? {
+            Some(expected) => {
+                let status = process::run(process, &Stdin::Empty, &expected).await;
+                let status = status.map_err(|error| Failure::of(Cause::Verify, error))?;
                 scope.capture(Some(status.0), "");
-                let ended = status.into_result(&format!("`{command}`"));
-                let why = || first_line::of_command(&command, &directory, status);
-                ended.map_err(|error| error.with_hints(why()))
-            })
-            .map_err(|error| {
-                let code = error.exit_code.map(ExitStatus);
-                let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
-                Failure::of(Cause::Verify, error).with_verdict(ended)
-            });
+                expected
+                    .check_exit(cx.step, status)
+                    .and_then(|()| expected.check_output(cx))
+            }
+            None => process::run(process, &Stdin::Empty, output)
+                .await
+                .and_then(|status| {
+                    scope.capture(Some(status.0), "");
+                    let ended = status.into_result(&format!("`{command}`"));
+                    let why = || first_line::of_command(&command, &directory, status);
+                    ended.map_err(|error| error.with_hints(why()))
+                })
+                .map_err(|error| {
+                    let code = error.exit_code.map(ExitStatus);
+                    let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
+                    Failure::of(Cause::Verify, error).with_verdict(ended)
+                }),
+        };
         reports.judge(cx, &directory, watch.seen(), exit).await?;
         scope.check_scripts()
     }

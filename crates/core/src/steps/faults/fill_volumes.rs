@@ -79,7 +79,7 @@ pub(crate) fn warn_of_few_writes(cx: StepContext<'_>, pieces: &[Entry]) {
     if met.is_empty() || has_failed || met.len() >= WRITES_OF_BLOCK {
         return;
     }
-    cx.evidence().record(Observed::FaultIneffective {
+    cx.evidence().record(Observed::FaultDoubtful {
         message: format!(
             "`{word}` has met only {}, and none has failed. A file can still grow to the end of its last block",
             count_of(met.len(), "write")

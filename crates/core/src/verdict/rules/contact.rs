@@ -2,7 +2,7 @@
 //! measurement by the places that the plan gives them.
 
 use super::evidence::{FaultSpan, Observation};
-use super::traffic::{Finding, Measurements, find_contact};
+use super::traffic::{Finding, Measurements, find_contact, tests_bystander};
 use crate::timeline::Period;
 use crate::timeline::checks::{Timing, Viewpoint};
 use crate::timeline::outline::{Outline, Trait};
@@ -16,6 +16,8 @@ pub(super) enum Contact {
     /// It ran at the right time and place, but did not reach the fault.
     NotMet,
     OutOfReach,
+    /// It has shown that members work which the fault leaves alone.
+    Bystander,
     /// It ran at the right time and place, and its packets were not counted.
     Assumed,
     Met,
@@ -23,7 +25,7 @@ pub(super) enum Contact {
 
 impl Contact {
     pub fn is_evidence(self) -> bool {
-        self >= Self::Assumed
+        self >= Self::Bystander
     }
 
     /// Stops at the first contact that nothing can surpass.
@@ -41,6 +43,22 @@ impl Contact {
 
 /// The contact while the fault was in force.
 pub(super) fn contact_during<'a>(
+    plan: &Outline,
+    measurements: &Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+) -> Contact {
+    match direct_contact(measurements, observation, span) {
+        Contact::NotMet | Contact::OutOfReach
+            if tests_bystander(plan, measurements, observation, span) =>
+        {
+            Contact::Bystander
+        }
+        contact => contact,
+    }
+}
+
+fn direct_contact<'a>(
     measurements: &Measurements<'a>,
     observation: &'a Observation,
     span: &'a FaultSpan,

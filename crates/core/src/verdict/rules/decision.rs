@@ -8,11 +8,12 @@ use super::{
     stalls,
 };
 use crate::event::Cause;
-use crate::event::wording::GATE_REFUSAL;
-use crate::matrix::WeakPass;
+use crate::event::wording::{FAILING_WARNING, GATE_REFUSAL};
+use crate::matrix::{WarningCode, WeakPass};
 use crate::outcome::{Failure, FailureKind};
 use crate::plan::and_more;
 use crate::timeline::Observed;
+use crate::timeline::outline::Outline;
 use crate::verdict::text::{TRACE, count_of};
 
 pub(crate) struct Decision {
@@ -23,7 +24,7 @@ pub(crate) struct Decision {
     pub failure: Option<Failure>,
 }
 
-/// With `gate`, a weak or flaky pass fails.
+/// A warning fails the task if it is certain. With `gate`, each one does.
 pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
     let members = members::review_members(evidence);
     let faults = faults::review_faults(evidence);
@@ -37,16 +38,21 @@ pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
         promises::unkept_promises(evidence),
         availability::doubtful_availability(evidence),
     ];
-    let warnings = plan::without_accepted(warnings.concat(), |code, step| {
+    let mut warnings = plan::without_accepted(warnings.concat(), |code, step| {
         evidence.plan.accepts(code, step)
     });
-    let count = warnings.len() + evidence.plan.warnings.len();
-    let mut failure = stalls::explain_warnings(evidence, &warnings, gate);
-    if gate {
-        failure = find_tolerated(evidence)
-            .or(failure)
-            .or((count > 0).then(|| refuse_weak_pass(count)));
+    for warning in &mut warnings {
+        warning.fails &= may_fail(&evidence.plan, warning);
     }
+    let planned = evidence.plan.warnings.iter();
+    let planned = planned.filter(|warning| gate || is_certain_in_plan(&evidence.plan, warning));
+    let observed = warnings.iter().filter(|warning| gate || warning.fails);
+    let decisive: Vec<&WeakPass> = planned.chain(observed).collect();
+    let count = warnings.len() + evidence.plan.warnings.len();
+    let failure = find_tolerated(evidence)
+        .filter(|_| gate)
+        .or_else(|| stalls::explain_warnings(evidence, &warnings, &decisive))
+        .or_else(|| refuse_pass(&decisive, gate));
     let failure = failure.map(|failure| members.interference.unwrap_or(failure));
     let result = failure
         .as_ref()
@@ -60,6 +66,7 @@ pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
     let notes = [
         members.notes,
         describe_gaps(evidence, &faults.assumed),
+        describe_bystanders(&faults.bystanders),
         chance::describe_doubtful_faults(evidence),
     ]
     .concat();
@@ -70,9 +77,52 @@ pub(crate) fn decide(evidence: &Evidence, gate: bool) -> Decision {
     }
 }
 
-fn refuse_weak_pass(warnings: usize) -> Failure {
-    let message = format!("{GATE_REFUSAL} {}", count_of(warnings, "warning"));
-    Failure::new(Cause::Verify, message).with_kind(FailureKind::WeakPass).hint("Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.")
+fn may_fail(plan: &Outline, warning: &WeakPass) -> bool {
+    // The check of a fault may be among the omitted steps, and an earlier run may have done an upgrade.
+    let needs_whole_test = [WarningCode::FaultNotObserved, WarningCode::FaultIneffective]
+        .iter()
+        .any(|code| code.name() == warning.code);
+    is_strict(plan) && !(plan.is_partial && needs_whole_test)
+}
+
+/// Timelines of b765bae6 and before lack `only_warns`, and have steps only for a cluster.
+fn is_strict(plan: &Outline) -> bool {
+    !plan.only_warns && !plan.steps.is_empty()
+}
+
+/// A plan with such a warning does not run, so this finds them only in stored timelines. Those have
+/// counted tests as not run even if another multisuite ran them.
+fn is_certain_in_plan(plan: &Outline, warning: &WeakPass) -> bool {
+    let code = WarningCode::from_name(&warning.code);
+    is_strict(plan)
+        && code.is_some_and(WarningCode::is_certain)
+        && !matches!(
+            code,
+            Some(WarningCode::TestsNotRun | WarningCode::VerifierNotRun)
+        )
+}
+
+fn refuse_pass(decisive: &[&WeakPass], gate: bool) -> Option<Failure> {
+    let first = decisive.iter().find(|warning| warning.fails || !gate);
+    let (message, hint) = match first {
+        Some(first) => (
+            format!("{FAILING_WARNING} {}{}", first.message, and_more(decisive.len() - 1)),
+            format!(
+                "If that is as you want it, write `accept_warnings: [{}]` on the step or the multisuite.",
+                first.code
+            ),
+        ),
+        None if decisive.is_empty() => return None,
+        None => (
+            format!("{GATE_REFUSAL} {}", count_of(decisive.len(), "warning")),
+            "Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.".into(),
+        ),
+    };
+    Some(
+        Failure::new(Cause::Verify, message)
+            .with_kind(FailureKind::WeakPass)
+            .hint(hint),
+    )
 }
 
 fn find_tolerated(evidence: &Evidence) -> Option<Failure> {
@@ -83,6 +133,16 @@ fn find_tolerated(evidence: &Evidence) -> Option<Failure> {
             Observed::Tolerated { message } => Some(Failure::new(Cause::Verify, message)),
             _ => None,
         })
+}
+
+fn describe_bystanders(faults: &[String]) -> Vec<String> {
+    let describe = |first: &String| {
+        let others = and_more(faults.len() - 1);
+        format!(
+            "no check depends on `{first}`{others}: the test shows that other members work beside it"
+        )
+    };
+    faults.first().map(describe).into_iter().collect()
 }
 
 /// `assumed` has the faults that count as met without a measurement.

@@ -64,7 +64,7 @@ fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {
             ),
             "Start the service again with `start` of the suite, or wait for its port instead.",
         ),
-        Fact::StaleReads(description) => (
+        Fact::StaleReads(description) | Fact::StaleLastRead(description) => (
             WarningCode::StaleRead,
             description.clone(),
             "If the store is only eventually consistent, accept this warning.",
@@ -99,5 +99,6 @@ fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {
             "Fix the cause. If the step only needs time, use `wait` instead of `retries`.",
         ),
     };
-    WeakPass::new(code, step, message, help)
+    let fails = code.is_certain() || matches!(fact, Fact::StaleLastRead(_));
+    WeakPass::new(code, step, message, help).fails_if(fails)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::contact::{Contact, contact_after, contact_during};
 use super::evidence::{Evidence, FaultSpan, Observation};
-use super::traffic::Measurements;
+use super::traffic::{Measurements, has_witness};
 use crate::matrix::{WarningCode, WeakPass};
 use crate::timeline::checks::Timing;
 use crate::timeline::outline::Outline;
@@ -25,6 +25,8 @@ pub(crate) struct FaultReview {
     pub warnings: Vec<WeakPass>,
     /// The texts of the faults that count as met without a measurement.
     pub assumed: Vec<String>,
+    /// Those of the faults beside which only other members were tested.
+    pub bystanders: Vec<String>,
 }
 
 pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
@@ -53,7 +55,11 @@ pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
             paired.map(|(_, spans)| (spans[0], checks.best_contact(spans, |step| step == *check))),
         );
         if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
-            review.warnings.push(warning(check, span, contact));
+            let mut warning = warning(check, span, contact);
+            // Without `during`, chance decides whether a command begins before the fault.
+            warning.fails &=
+                observations[0].timing != Timing::Once || plan.is_in_background_block(check);
+            review.warnings.push(warning);
             reported.push(&span.step);
         }
     }
@@ -115,7 +121,7 @@ impl<'a> Checks<'a> {
         Contact::best(observations.flat_map(|it| {
             spans
                 .iter()
-                .map(|span| contact_during(&self.measurements, it, span))
+                .map(|span| contact_during(&self.evidence.plan, &self.measurements, it, span))
         }))
     }
 
@@ -143,7 +149,10 @@ impl<'a> Checks<'a> {
                 },
             );
             if !self.is_accepted_by_check(spans, WarningCode::FaultOutOfReach) {
-                review.warnings.push(warning(&span.step, span, contact));
+                let warning = warning(&span.step, span, contact);
+                review
+                    .warnings
+                    .push(warning.fails_if(self.has_tested_no_fault()));
             }
             return;
         }
@@ -151,6 +160,8 @@ impl<'a> Checks<'a> {
             let span = spans[0];
             if contact == Contact::Assumed {
                 review.assumed.push(span.text.clone());
+            } else if contact == Contact::Bystander {
+                review.bystanders.push(span.text.clone());
             } else if contact != Contact::Met && !self.accepts_unmet_fault(spans) {
                 review
                     .warnings
@@ -159,7 +170,25 @@ impl<'a> Checks<'a> {
         }
     }
 
+    /// Whether all checks, also those of `ready`, had ended before the first fault.
+    fn has_tested_no_fault(&self) -> bool {
+        let mut faults = self.evidence.faults.iter();
+        let first = faults.find(|span| span.class != FaultClass::Converge);
+        first.is_some_and(|span| self.not_before(&[span]).next().is_none())
+    }
+
     fn contact_of_fault(&self, spans: &[&'a FaultSpan]) -> Contact {
+        let contact = self.contact_of_checks(spans);
+        let plan = &self.evidence.plan;
+        if contact < Contact::Assumed
+            && has_witness(plan, &self.measurements, spans, self.not_before(spans))
+        {
+            return Contact::Met;
+        }
+        contact
+    }
+
+    fn contact_of_checks(&self, spans: &[&'a FaultSpan]) -> Contact {
         let plan = &self.evidence.plan;
         let fault = &spans[0].step;
         let is_paired =
@@ -167,9 +196,11 @@ impl<'a> Checks<'a> {
         if in_same_block(&self.by_step, fault).any(|(check, _)| is_paired(check)) {
             return match self.best_contact(spans, is_paired) {
                 // The check beside it may show that a bystander is unaffected, while another one meets it.
-                Contact::NotMet => Some(self.best_contact(spans, |_| true))
-                    .filter(|it| it.is_evidence())
-                    .unwrap_or(Contact::NotMet),
+                beside @ (Contact::NotMet | Contact::Bystander) => {
+                    Some(self.best_contact(spans, |_| true))
+                        .filter(|it| it.is_evidence())
+                        .unwrap_or(beside)
+                }
                 contact => contact,
             };
         }
@@ -272,7 +303,7 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
         Contact::PassedAfterwards => (
             WarningCode::PassedAfterFault,
             format!("the check passed only after `{fault}` had ended"),
-            "Let the fault last as long as its `during` block: remove `for`, or the step that ends it. Put checks of the recovery after the block.",
+            "Let the fault last as long as its `during` block: remove `for`, or the step that ends it. Put checks of the recovery after the block. If a request is meant to outlast the fault, accept this warning.",
         ),
         Contact::OutOfReach => (
             WarningCode::FaultOutOfReach,
@@ -286,7 +317,7 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
             format!(
                 "no check under `{fault}` sent a request to its member, or to a service that uses it"
             ),
-            "Ask that member, or a service that needs it; read the log of such a service with `wait`. A paused member still accepts connections, so use `http` and not `tcp` or `port`. If the test is to show that the others do not need it, give the fault `accept_warnings: [fault-not-met]`.",
+            "Ask that member, or a service that needs it; read the log of such a service with `wait`. A paused member still accepts connections, so use `http` and not `tcp` or `port`. To show that another member works without it, send that one a request.",
         ),
         Contact::NotMet if span.class == FaultClass::Dns => (
             WarningCode::FaultNotMet,
@@ -295,10 +326,10 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
         ),
         Contact::NotMet => (
             WarningCode::FaultNotMet,
-            format!("`{fault}` hit no packet that a check caused"),
-            "Send a request that needs the broken link while the fault is in force, and give background work time to use it. The HTML report shows who talked to whom.",
+            format!("no check used the link while `{fault}` was in force"),
+            "Send a request that needs that link while the fault is in force. For background work, let the fault last until the service uses the link, and check the result afterwards. The HTML report shows who talked to whom.",
         ),
-        Contact::Missed | Contact::Assumed | Contact::Met => (
+        Contact::Missed | Contact::Bystander | Contact::Assumed | Contact::Met => (
             WarningCode::FaultNotObserved,
             format!("no request or probe ran while `{fault}` was in force"),
             "Run a check beside the fault with `during`. A heartbeat needs an `every` that is shorter than the fault.",

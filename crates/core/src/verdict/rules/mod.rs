@@ -33,6 +33,6 @@ pub use spans::{FaultSpan, Observation};
 
 pub use crate::compat::door::review_plan;
 pub use crate::compat::evidence::{Evidence, Judgement, judge};
-pub use crate::event::wording::is_weak_pass;
+pub use crate::event::wording::{is_gate_refusal, is_weak_pass};
 pub use crate::timeline::checks::{Fact, FailureOutput, Timing, Viewpoint};
 pub use crate::timeline::traffic::FaultClass;

@@ -27,7 +27,10 @@ pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPa
                 .iter()
                 .map(|omission| warning_for_omission(cluster, omission, omissions)),
         );
-        warnings.extend(unused_shared_verifier(cluster, &warnings));
+        warnings.extend(unused_shared_verifier(cluster, matrix, &warnings));
+    }
+    for warning in &mut warnings {
+        warning.fails &= !task.only_warns;
     }
     without_accepted(warnings, |code, step| {
         task.cluster
@@ -72,14 +75,18 @@ fn warning_for_gap(gap: &Gap) -> WeakPass {
             WarningCode::TestsNotRun,
             step,
             format!(
-                "the tests in {directory} are not run: {chosen} holds tests as well, and comes first"
+                "the tests in {} are not run: {chosen} holds tests as well, and comes first",
+                directory.display()
             ),
             "Add a `verify` step with `tests_dir` for them, or remove them.",
         ),
         Gap::UnverifiedTests { suite, directory } => WeakPass::new(
             WarningCode::TestsNotRun,
             &[],
-            format!("no step runs the tests in {directory}"),
+            format!(
+                "no step of any multisuite runs the tests in {}",
+                directory.display()
+            ),
             format!("Add the step `verify {suite}`, or remove them."),
         ),
         Gap::IgnoredSetting {
@@ -114,6 +121,12 @@ fn warning_for_gap(gap: &Gap) -> WeakPass {
             step,
             format!("the shell ignores the result of {description}, even with `set -e`"),
             "Write `! COMMAND || exit 1`, or use `exec` with `expect: {not_contains: TEXT}`.",
+        ),
+        Gap::IgnoredByCmd { step, operator } => WeakPass::new(
+            WarningCode::IgnoredNegation,
+            step,
+            format!("cmd.exe ignores a failure before `{operator}`"),
+            "Join the commands with `&&`. In place of a pipe, write the output to a file.",
         ),
         Gap::NotConverged {
             instance,
@@ -167,7 +180,7 @@ fn warning_for_omission(cluster: &Cluster, omission: &Omission, others: &[Omissi
                 cluster,
                 &|node| matches!(node, StepNode::Step(step) if step.suite.as_ref() == Some(suite)),
             ),
-            format!("no step runs the verifier of the suite {suite}"),
+            format!("no step of any multisuite runs the verifier of the suite {suite}"),
             format!("Add the step `verify {suite}`, or remove the verifier."),
         ),
         Omission::Suite {
@@ -195,15 +208,15 @@ fn warning_for_omission(cluster: &Cluster, omission: &Omission, others: &[Omissi
     }
 }
 
-/// A verifier at the top of the file or on the platform, in a cluster without a `verify` step.
-fn unused_shared_verifier(cluster: &Cluster, known: &[WeakPass]) -> Option<WeakPass> {
+/// A verifier at the top of the file or on the platform, in a file without a `verify` step.
+fn unused_shared_verifier(
+    cluster: &Cluster,
+    matrix: &Matrix,
+    known: &[WeakPass],
+) -> Option<WeakPass> {
     let is_reported = known
         .iter()
         .any(|it| it.code == WarningCode::VerifierNotRun.name());
-    let has_verify = cluster
-        .steps
-        .iter()
-        .any(|node| node.has(&|step| step.form().runs_tests));
     let member = cluster
         .members
         .iter()
@@ -211,6 +224,10 @@ fn unused_shared_verifier(cluster: &Cluster, known: &[WeakPass]) -> Option<WeakP
     let omission = Omission::Verifier {
         suite: member.suite.clone(),
     };
+    let has_verify = matrix.clusters.iter().any(|cluster| {
+        let mut members = cluster.members.iter();
+        members.any(|member| !cluster.verifies(&member.suite).is_empty())
+    });
     (!is_reported && !has_verify).then(|| warning_for_omission(cluster, &omission, &[]))
 }
 

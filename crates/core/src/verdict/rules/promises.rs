@@ -55,6 +55,10 @@ pub(super) fn unkept_promises(evidence: &Evidence) -> Vec<WeakPass> {
             message.clone(),
             help,
         )),
+        Observed::FaultDoubtful { message, help } => {
+            let warning = WeakPass::new(WarningCode::FaultIneffective, step, message.clone(), help);
+            Some(warning.fails_if(false))
+        }
         Observed::ExitAfterUpdate { member, how } if !has_known_crash(evidence, member) => {
             Some(WeakPass::new(
                 WarningCode::MemberDown,

@@ -140,14 +140,14 @@ impl FailedAttempt<'_> {
     }
 }
 
-/// Replaces the result of a task whose `warnings` come from stalls. Without a gate, that is only
-/// needed if a check has missed its fault, because it might have failed there.
+/// Replaces the result of a task whose `warnings` come from stalls. `decisive` are those that fail it.
+/// Another one matters only if a check has missed its fault, because it might have failed there.
 pub(super) fn explain_warnings(
     evidence: &Evidence,
     warnings: &[WeakPass],
-    gate: bool,
+    decisive: &[&WeakPass],
 ) -> Option<Failure> {
-    let explain = |warning: &WeakPass| {
+    let explain = |warning: &WeakPass, is_decisive: bool| {
         let (code, step) = (
             WarningCode::from_name(&warning.code)?,
             warning.step.get(..1)?,
@@ -156,17 +156,17 @@ pub(super) fn explain_warnings(
         let mut checks = evidence.observations.iter();
         let has_missed_fault = MISSED_FAULT.contains(&code)
             && checks.any(|it| it.step.starts_with(step) && it.timing != Timing::Recovery)
-            && (gate || hit_a_fault(&stalls, evidence));
+            && (is_decisive || hit_a_fault(&stalls, evidence));
         let stalled: u64 = stalls.iter().map(|it| it.length()).sum();
-        (stalled > 0 && (has_missed_fault || (gate && TIMING.contains(&code))))
+        (stalled > 0 && (has_missed_fault || (is_decisive && TIMING.contains(&code))))
             .then(|| undecided(&warning.message, stalled))
     };
-    let has_other_reason = !evidence.plan.warnings.is_empty()
-        || warnings.iter().any(|warning| explain(warning).is_none());
-    if gate && has_other_reason {
-        return None;
-    }
-    warnings.iter().find_map(explain)
+    let explained: Option<Vec<Failure>> = decisive
+        .iter()
+        .map(|warning| explain(warning, true))
+        .collect();
+    let first = explained?.into_iter().next();
+    first.or_else(|| warnings.iter().find_map(|warning| explain(warning, false)))
 }
 
 fn stalls_of_step(timeline: &[Entry], step: &[usize]) -> Vec<Period> {

@@ -119,6 +119,7 @@ impl Review<'_> {
                 names.join(" or ")
             ),
             help: "Correct the name. If its program reads the variable, list it in the `environment` of the service.".into(),
+            is_certain: false,
         }))
     }
 
@@ -180,6 +181,7 @@ impl Review<'_> {
         Ok(Some(Outdated {
             message,
             help: USE_UPGRADE.into(),
+            is_certain: true,
         }))
     }
 
@@ -236,6 +238,7 @@ impl Review<'_> {
                 job.name
             ),
             help: format!("{USE_UPGRADE} Or converge {} in the same step.", job.name),
+            is_certain: true,
         }))
     }
 

@@ -17,11 +17,11 @@ impl DeclareBlock for Rolling {
     const FORM: Form = Form {
         meaning: "Runs the step for one member after another, and waits for each member before \
                   the next. The block ends at the first failure. Every other key belongs to the \
-                  step.",
+                  step. Without further keys, `rolling: reboot web*` is enough.",
         example: "- rolling:\n    step: converge web*\n    max_unavailable: 1\n    wait: {port: 8080}",
         block_keys: keys! {
             /// A block: a step for several suites, a few members at a time.
-            rolling: Named("Rolling", &OpenObject(parse::ROLLING_KEYS));
+            rolling: Either(&[Text, Named("Rolling", &OpenObject(parse::ROLLING_KEYS))]);
         },
         has_equal_branches: true,
         has_optional_steps: true,
@@ -62,7 +62,17 @@ impl ExecuteBlock for Rolling {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::tests::assert_refused;
+    use crate::steps::tests::{assert_planned, assert_refused};
+
+    #[test]
+    fn takes_the_short_forms_of_other_blocks() {
+        for step in [
+            "{rolling: reboot a b}",
+            "{rolling: {over: [a, b], steps: 'reboot {{member.suite}}'}}",
+        ] {
+            assert_planned(step, "reboot b");
+        }
+    }
 
     #[test]
     fn one_member_must_be_free_for_a_turn() {

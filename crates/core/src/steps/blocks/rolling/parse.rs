@@ -14,10 +14,10 @@ use crate::step::*;
 pub(super) const ROLLING_KEYS: &[Key] = keys! {
     /// The step, with a suite, a pattern of suites or a role (`converge web*`).
     step: Text;
-    /// Instead of `step`: a suite, a pattern or a role.
-    over: Text;
+    /// Instead of `step`: suites, patterns or roles.
+    over: Either(&[Text, List(&Text)]);
     /// The steps for each member of `over`, which is `{{member.suite}}` in them.
-    steps: List(&Any);
+    steps: Either(&[List(&Any), STEP]);
     /// Number of members at a time.
     max_unavailable: U16, default "1";
     /// The condition before the next member, with the keys of a wait step.
@@ -29,13 +29,13 @@ pub(super) const ROLLING_KEYS: &[Key] = keys! {
     /// Times of day at which a turn may begin, with an optional zone: `22:00-06:00 Europe/Berlin`.
     window: Text;
     /// Steps at the start of each turn.
-    before: List(&Any);
+    before: Either(&[List(&Any), STEP]);
     /// Steps at the end of each turn, when the member is ready.
-    after: List(&Any);
+    after: Either(&[List(&Any), STEP]);
     /// `stop`, or `back`.
     on_failure: Text, default "stop";
     /// After a failure: steps for each member whose turn has begun, the last one first.
-    back: List(&Any);
+    back: Either(&[List(&Any), STEP]);
 };
 
 /// Keys of `rolling` that are not those of its step.
@@ -45,15 +45,23 @@ impl Reader<'_> {
     /// A turn for each suite that `step` or `over` may mean.
     pub(super) fn rolling(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         let entry = map.get("rolling")?;
-        let (span, text) = (entry.key, |key| entry.node.get(key).and_then(Node::as_str));
-        let step = text("step").and_then(|it| it.trim().split_once(char::is_whitespace));
-        let over = text("over").filter(|_| entry.node.get("steps").is_some());
-        let (Some(inner), Some(name)) = (entry.node.as_map(), step.map(|it| it.1.trim()).or(over))
-        else {
+        let span = entry.key;
+        let keys = match entry.node.as_str() {
+            Some(_) => entry.node.clone().under("step"),
+            None => entry.node.clone(),
+        };
+        let step = keys.get("step").and_then(Node::as_str);
+        let step = step.and_then(|line| line.trim().split_once(char::is_whitespace));
+        let over = keys.get("over").filter(|_| keys.get("steps").is_some());
+        let over = over.and_then(join_names);
+        let (Some(inner), Some(name)) = (
+            keys.as_map(),
+            step.map(|it| it.1.trim()).or(over.as_deref()),
+        ) else {
             return self.report(
                 "`rolling` names no step".into(),
                 span,
-                "write `rolling: {step: \"converge web*\"}`, or `over` and `steps`",
+                "write `rolling: converge web*`, or `over` and `steps`",
             );
         };
         let word = step.map(|it| it.0);
@@ -216,6 +224,11 @@ impl Reader<'_> {
         });
         Parsed::named_block(name, self.sources.origin(span), content)
     }
+}
+
+fn join_names(node: &Node) -> Option<String> {
+    let names: Option<Vec<&str>> = node.one_or_many().iter().map(Node::as_str).collect();
+    Some(names?.join(" "))
 }
 
 /// Whether `window` is a setting of the step's plugin, and not a range of times.

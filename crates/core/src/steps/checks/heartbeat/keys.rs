@@ -20,6 +20,8 @@ pub(super) const KEYS: &[Key] = keys! {
     tcp: Text;
     /// A command that must exit with 0.
     exec: Text;
+    /// The same as `exec`.
+    command: Text;
     /// The suite that sends the requests.
     from: Text, default "the workstation";
     /// Time between two requests.
@@ -34,7 +36,7 @@ pub(super) const KEYS: &[Key] = keys! {
     /// Number of requests that can be lost.
     allow_failures: Count, default "0; with `max_outage` alone any number";
     /// Longest time from a lost request to the next one with an answer. Losses that recur for longer
-    /// are a weak pass.
+    /// fail too.
     max_outage: DURATION, default "any";
     /// Limit of the p99 latency: 99% of the answers must arrive within this time.
     max_latency: DURATION, default "any";
@@ -43,7 +45,7 @@ pub(super) const KEYS: &[Key] = keys! {
 /// An answer that takes longer is lost, unless the heartbeat says otherwise.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-const PROBES: [&str; 3] = key_names(KEYS);
+const PROBES: [&str; 4] = key_names(KEYS);
 
 /// The settings of a heartbeat.
 pub(super) fn read_heartbeat(
@@ -92,7 +94,7 @@ fn read_probe(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Result<Probe, I
     let probe = match given.as_slice() {
         ["http"] => read_http(fields, trust),
         ["tcp"] => fields.text("tcp").map(Probe::Tcp),
-        ["exec"] => fields.command("exec").map(Probe::Exec),
+        [key @ ("exec" | "command")] => fields.command(key).map(Probe::Exec),
         _ => None,
     };
     probe.ok_or_else(|| {

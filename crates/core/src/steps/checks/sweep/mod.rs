@@ -256,7 +256,7 @@ async fn report_pass(cx: StepContext<'_>, client: &Client<'_>, report: &Sweep) {
         cx.evidence().record(Observed::Caveat { text });
     }
     if let Some(first) = report.gaps.first() {
-        cx.evidence().record(Observed::FaultIneffective {
+        cx.evidence().record(Observed::FaultDoubtful {
             message: format!("the sweep has not covered everything: {first}{}", and_more(report.gaps.len() - 1)),
             help: "Let each `write` take the same way through the cluster, or leave that link out with `clients` and `servers`.".into(),
         });

@@ -166,6 +166,12 @@ fn read_http(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Option<Condition
 }
 
 fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+    if fields.take("log")?.as_map().is_none() {
+        return Some(Condition::Log {
+            file: String::new(),
+            matches: fields.pattern("log")?,
+        });
+    }
     let mut inner = fields.inner("log")?;
     let file = match inner.take("file") {
         Some(_) => inner.text("file"),

@@ -45,13 +45,13 @@ impl Declare for Wait {
             command: Text;
             /// Until this file exists.
             file: Text;
-            /// Until a line of a file matches.
-            log: Object(keys! {
+            /// Until a line of a file matches. A text is the same as `matches`.
+            log: Either(&[Text, Object(keys! {
                 /// A regular file on the member.
                 file: Text, default "the output of a Compose service since its last start";
                 /// A regular expression that a line of it matches.
                 matches: Text, required;
-            });
+            })]);
             /// Until a Compose service passes its health check, or has completed if it is a one-shot.
             healthy: Flag;
             /// Until a Compose service is healthy, and those of its ports answer that did at the first such wait.

@@ -5,8 +5,7 @@ use std::time::Duration;
 use banquet_sdk::{Exec, ExitStatus};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
-use tokio::time::Instant;
+use banquet_sdk_tools::shell::{Commands, stop_on_error_or_false};
 
 use super::listeners::is_loopback_only;
 use super::log_file;
@@ -25,8 +24,6 @@ const LOOK: Duration = Duration::from_secs(10);
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 /// The pause between two looks at a member that is off.
 const POWER_PAUSE: Duration = Duration::from_millis(50);
-/// Outside of a gate, a wait that finds only an old line of a log waits this long for a new one.
-const NEW_LINE_LIMIT: Duration = Duration::from_secs(5);
 
 /// A step `wait`.
 pub(crate) async fn wait(
@@ -175,7 +172,7 @@ impl Wanted {
                 let cx = machine.command_context().await?;
                 let line = Host::instance(&cx).prepare(&line)?;
                 Self::Command(
-                    Exec::new(stop_on_error_in_gate(&line, cx.shell(), &cx.environment))
+                    Exec::new(stop_on_error_or_false(&line, cx.shell(), &cx.environment))
                         .env(&cx.environment),
                 )
             }
@@ -278,7 +275,6 @@ impl Waiter<'_> {
         last: &mut Look,
     ) -> Result<(), Failure> {
         let (mut pause, mut patience) = (FIRST_PAUSE.min(interval), LOOK);
-        let started = Instant::now();
         loop {
             *last = match tokio::time::timeout(patience, self.look(patience)).await {
                 Ok(Ok(look)) => look,
@@ -293,11 +289,6 @@ impl Waiter<'_> {
             };
             match last {
                 Look::Holds => return Ok(()),
-                Look::OldLine
-                    if !self.machine.options().gate && started.elapsed() > NEW_LINE_LIMIT =>
-                {
-                    return Ok(());
-                }
                 _ => tokio::time::sleep(pause).await,
             }
             pause = (pause * 2).min(interval);
@@ -451,7 +442,7 @@ impl Waiter<'_> {
             .map_err(|error| Failure::of(Cause::Verify, error))?;
         let (out, err) = text.into_parts();
         if status.success() {
-            self.cx.report().warn_of_misread_script(&err).await;
+            self.cx.report().check_scripts_in(&err)?;
         }
         Ok((status, out, err))
     }

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use banquet_history::{Model, Operation, Verdict};
 use banquet_sdk::{Exec, Shell};
-use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::shell::stop_on_error;
 use banquet_sdk_tools::tasks::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
@@ -93,7 +93,10 @@ pub(super) async fn built_in(
         }
         Verdict::Holds(count) => {
             if let Some(description) = stale_reads {
-                cx.evidence().add_fact(Fact::StaleReads(description));
+                cx.evidence().add_fact(match check {
+                    Model::ListAppend(_) => Fact::StaleLastRead(description),
+                    _ => Fact::StaleReads(description),
+                });
             }
             cx.report()
                 .note(format!("check {name} holds for {count} operations{open}"))
@@ -126,7 +129,7 @@ pub(super) async fn by_command(
     let runner = cx.dialer().open_runner(None, cx.scope).await?;
     let mut exec = Exec::new(format!(
         "cut -d ' ' -f 2- \"$KITCHEN_HISTORY\" | sh -c {}",
-        shell_words::quote(&stop_on_error_in_gate(
+        shell_words::quote(&stop_on_error(
             &runner.prepare(command)?,
             Shell::Posix,
             &cx.workstation().variables()

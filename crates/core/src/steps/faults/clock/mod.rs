@@ -146,7 +146,11 @@ async fn report_program(target: &FaultTarget<'_>, name: &str, source: Source) {
     if let Some((reason, help)) = source.explain(name) {
         let help =
             format!("{help} If it is not the service, name that with `process` on the suite.");
-        target.report_miss(&reason, &help).await;
+        if matches!(source, Source::Unknown | Source::Cache) {
+            target.report_doubt(&reason, &help).await;
+        } else {
+            target.report_miss(&reason, &help).await;
+        }
     }
 }
 

@@ -125,6 +125,7 @@ fn warn(evidence: &Evidence, finding: &Finding<'_>) -> WeakPass {
         ),
     };
     WeakPass::new(WarningCode::MemberDown, finding.step, message, help)
+        .fails_if(finding.ruling != Ruling::Quit)
 }
 
 fn describe_allowed_exits(findings: &[Finding<'_>]) -> Vec<String> {

@@ -175,6 +175,18 @@ impl<'a> Dependencies<'a> {
         self.uses.get(&node).into_iter().flatten().copied()
     }
 
+    /// `nodes`, and the members that they use directly or through others.
+    pub fn with_used(&self, nodes: impl IntoIterator<Item = Node<'a>>) -> BTreeSet<Node<'a>> {
+        let mut reached = BTreeSet::new();
+        let mut pending: Vec<_> = nodes.into_iter().collect();
+        while let Some(node) = pending.pop() {
+            if node.is_some() && reached.insert(node) {
+                pending.extend(self.used_by(node));
+            }
+        }
+        reached
+    }
+
     pub fn has_replication(&self, a: Node<'a>, b: Node<'a>) -> bool {
         self.replications.contains(&(a, b))
     }

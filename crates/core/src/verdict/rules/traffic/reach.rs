@@ -28,24 +28,63 @@ pub(crate) fn find_contact<'a>(
     window: Period,
     effect: Option<&FaultProperties>,
 ) -> Finding {
-    let under_fault = effect.and_then(|it| measurements.activity_under(it));
-    let fault = effect;
-    let effect = effect.filter(|_| observation.failure.is_none());
-    let needs_message = effect.is_some_and(|it| it.freezes);
+    let Some(mut reach) = follow_check(measurements, observation, span, window, effect) else {
+        return Finding::NotMeasured;
+    };
+    let needs_message = observation.failure.is_none() && effect.is_some_and(|it| it.freezes);
+    if reach.meets_fault(needs_message) {
+        return Finding::Met;
+    }
+    reach.follow_doubtful_requests();
+    if reach.meets_fault(needs_message) || reach.has_gap() || reach.may_have_asked_stopped_member()
+    {
+        Finding::NotMeasured
+    } else {
+        Finding::NotMet
+    }
+}
+
+/// The members to which a check has sent requests within `window`, directly or through others.
+pub(super) fn list_asked<'a>(
+    measurements: &Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+    window: Period,
+) -> Asked<'a> {
+    let Some(mut reach) = follow_check(measurements, observation, span, window, None) else {
+        return Asked::default();
+    };
+    reach.follow_doubtful_requests();
+    Asked {
+        directly: reach.asked,
+        services: reach.services,
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Asked<'a> {
+    pub directly: BTreeSet<Node<'a>>,
+    pub services: BTreeSet<Node<'a>>,
+}
+
+/// `None` if nothing was measured at that time.
+fn follow_check<'m, 'a>(
+    measurements: &'m Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+    window: Period,
+    fault: Option<&'m FaultProperties>,
+) -> Option<Reach<'m, 'a>> {
     let is_quick = observation.ended.saturating_sub(observation.began) < SHORTEST_TIMEOUT;
     let whole = Period::new(observation.began, observation.ended);
     let window = Period::new(window.began.max(whole.began), window.ended.min(whole.ended));
-    let (Some(activity), Some(whole)) =
-        (measurements.activity(window), measurements.activity(whole))
-    else {
-        return Finding::NotMeasured;
-    };
+    let whole = measurements.activity(whole)?;
     let mut reach = Reach {
         measurements,
         observation,
         span,
-        activity,
-        under_fault,
+        activity: measurements.activity(window)?,
+        under_fault: fault.and_then(|fault| measurements.activity_under(fault)),
         fault,
         doubtful: Vec::new(),
         observer: observation
@@ -53,29 +92,13 @@ pub(crate) fn find_contact<'a>(
             .observer
             .as_deref()
             .and_then(|it| measurements.node(it)),
+        asked: BTreeSet::new(),
         links: BTreeSet::new(),
         services: BTreeSet::new(),
     };
-    reach.follow_requests(&whole, is_quick && effect.is_some_and(|it| it.is_silent));
-    if reach.meets_fault(needs_message) {
-        return Finding::Met;
-    }
-    for to in std::mem::take(&mut reach.doubtful) {
-        reach.follow_request(
-            reach.observer,
-            to,
-            reach.activity.has_messages(reach.observer, to),
-        );
-    }
-    if reach.is_command() && reach.activity.gaps.contains(&(reach.observer, Gap::Local)) {
-        reach.follow_service(reach.observer);
-    }
-    if reach.meets_fault(needs_message) || reach.has_gap() || reach.may_have_asked_stopped_member()
-    {
-        Finding::NotMeasured
-    } else {
-        Finding::NotMet
-    }
+    let is_silent = observation.failure.is_none() && fault.is_some_and(|fault| fault.is_silent);
+    reach.follow_requests(&whole, is_quick && is_silent);
+    Some(reach)
 }
 
 struct Reach<'m, 'a> {
@@ -91,6 +114,8 @@ struct Reach<'m, 'a> {
     /// The members to which either the check or a service beside it has connected.
     doubtful: Vec<Node<'a>>,
     observer: Node<'a>,
+    /// The members to which the check itself has connected.
+    asked: BTreeSet<Node<'a>>,
     /// The links that have carried packets of the check, or of a service that it has asked.
     links: BTreeSet<(Node<'a>, Node<'a>)>,
     /// The members whose programs it has asked, directly or through others.
@@ -158,7 +183,18 @@ impl<'a> Reach<'_, 'a> {
         }
     }
 
+    fn follow_doubtful_requests(&mut self) {
+        for to in std::mem::take(&mut self.doubtful) {
+            let has_message = self.activity.has_messages(self.observer, to);
+            self.follow_request(self.observer, to, has_message);
+        }
+        if self.is_command() && self.activity.gaps.contains(&(self.observer, Gap::Local)) {
+            self.follow_service(self.observer);
+        }
+    }
+
     fn follow_request(&mut self, from: Node<'a>, to: Node<'a>, has_message: bool) {
+        self.asked.insert(to);
         self.links.insert((from, to));
         if has_message && !self.observation.viewpoint.only_connects {
             self.follow_service(to);

@@ -1,13 +1,18 @@
-//! Makes a user's command stop at its first failure during `kitchen test --gate`.
+//! Makes a user's command stop at its first failure, in a multisuite and in a gate.
 
 use banquet_sdk::{Environment, Shell};
 use shell_words::quote;
 
 use super::unlisted::{RUN, VARIABLE};
+use crate::powershell;
 use crate::script::allow_broken_pipes;
 
 /// The variable that is `1` in all commands and plugins during `kitchen test --gate`.
 pub const GATE_VARIABLE: &str = "KITCHEN_GATE";
+/// The variable that is `1` for plugins if the user's commands must stop at their first failure.
+pub const ERREXIT_VARIABLE: &str = "KITCHEN_ERREXIT";
+
+const POWERSHELL_ERREXIT: &str = include_str!("errexit.ps1");
 
 /// Dash has no `pipefail` before 0.5.13. With these options, bash reads a command as dash does.
 const BASH: &str = "bash --posix +B -O xpg_echo -eo pipefail";
@@ -15,28 +20,36 @@ const BASH: &str = "bash --posix +B -O xpg_echo -eo pipefail";
 /// With the options of [`BASH`], `echo` would print `-n`.
 const ECHO: &str = r#"echo() { local IFS=" "; if [ "${1-}" = -n ]; then shift; printf %b "$*"; else builtin echo "$@"; fi; }; "#;
 
-/// The user's `command`, changed so that it ends at the first failure if `environment` is that of a
-/// gate.
-pub fn stop_on_error_in_gate(command: &str, shell: Shell, environment: &Environment) -> String {
-    match shell {
-        _ if environment.get(GATE_VARIABLE) != Some("1") => command.to_owned(),
-        Shell::Posix if !command.replace("||", "").contains('|') => format!("set -e; {command}"),
-        Shell::Posix => with_pipefail(command),
-        Shell::PowerShell => {
-            format!(
-                "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = $true; {command}"
-            )
-        }
-    }
+/// The user's `command`, changed so that it ends at the first failure if `environment` asks for that.
+pub fn stop_on_error(command: &str, shell: Shell, environment: &Environment) -> String {
+    rewrite(command, shell, environment, false)
 }
 
-/// Applies [`stop_on_error_in_gate`] to a command for the workstation's shell. `cmd.exe` has no such
-/// mode, and runs only one line.
-pub fn stop_locally_on_error_in_gate(command: &str, environment: &Environment) -> String {
+/// As [`stop_on_error`], for a check whose output nothing reads. In PowerShell, `False` fails it too.
+pub fn stop_on_error_or_false(command: &str, shell: Shell, environment: &Environment) -> String {
+    rewrite(command, shell, environment, true)
+}
+
+/// Applies [`stop_on_error`] to a command for the workstation's shell. `cmd.exe` has no such mode, so
+/// the plan refuses a line in which it would lose a failure.
+pub fn stop_locally_on_error(command: &str, environment: &Environment) -> String {
     if crate::os::IS_WINDOWS {
         return command.to_owned();
     }
-    stop_on_error_in_gate(command, Shell::Posix, environment)
+    stop_on_error(command, Shell::Posix, environment)
+}
+
+fn rewrite(command: &str, shell: Shell, environment: &Environment, false_fails: bool) -> String {
+    match shell {
+        _ if environment.get(ERREXIT_VARIABLE) != Some("1") => command.to_owned(),
+        Shell::Posix if !command.replace("||", "").contains('|') => format!("set -e; {command}"),
+        Shell::Posix => with_pipefail(command),
+        Shell::PowerShell => format!(
+            "$kitchenCode = {}; $kitchenEnding = {}; $kitchenFalseFails = ${false_fails}\n{POWERSHELL_ERREXIT}",
+            powershell::quote(command),
+            powershell::quote(powershell::EXIT_ON_FAILURE),
+        ),
+    }
 }
 
 fn with_pipefail(command: &str) -> String {
@@ -71,7 +84,7 @@ mod tests {
 
     #[ignore_without("bash")]
     #[test]
-    fn sound_commands_give_the_same_result_as_outside_of_a_gate() {
+    fn sound_commands_give_the_same_result_as_without_pipefail() {
         for code in [
             "seq 200000 | grep -q 1; echo after",
             "yes | tr y n | sed q",
@@ -111,9 +124,9 @@ mod tests {
             ("set -o pipefail; yes | grep -q y", 141),
         ] {
             for shell in SHELLS {
-                let gated = with_pipefail(&format!("{code}; echo after"));
+                let strict = with_pipefail(&format!("{code}; echo after"));
                 assert_eq!(
-                    run(shell, &gated),
+                    run(shell, &strict),
                     (Some(expected), String::new()),
                     "{shell}: {code}"
                 );
