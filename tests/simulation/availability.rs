@@ -21,12 +21,12 @@ fn lose_every(nth: u32) -> String {
 }
 
 #[test]
-fn losses_that_never_end_are_a_weak_pass() {
+fn losses_that_never_end_fail_the_run() {
     let mut sim = Simulation::default();
     for nth in [2, 3, 10, 20] {
         let steps = format!("{}, sleep 6s", lose_every(nth));
         sim.steps(&[&heartbeat_during("every: 50ms, max_outage: 2s", &steps)]);
-        sim.kitchen("test").succeeds().prints("[unsteady-service]");
+        sim.kitchen("test").exits(10).prints("[unsteady-service]");
     }
     sim.kitchen("test --gate").exits(10);
     sim.edit("max_outage: 2s", "max_outage: 2s, allow_failures: 10");
@@ -77,7 +77,7 @@ fn writes_must_recover_although_reads_work() {
             &format!("{}, sleep 3s", lose_every(nth)),
         )]);
         sim.kitchen("test")
-            .succeeds()
+            .exits(10)
             .prints("[unsteady-service]")
             .prints("`add` operations failed");
         sim.edit("count-on a", "count-on a, max_outage: 5s");
@@ -140,7 +140,7 @@ fn wait_says_what_it_was_waiting_for() {
         .exits(10)
         .complains("the command was still running");
     sim.steps(&[
-        "{during: {step: kill a, for: 3s}, steps: [{step: wait a, port: 80, timeout: 5s}]}",
+        "{during: {step: kill a, for: 3s}, steps: [{step: wait a, port: 80, timeout: 5s}], accept_warnings: passed-after-fault}",
     ]);
     sim.kitchen("test").succeeds();
     sim.edit("5s", "2s")

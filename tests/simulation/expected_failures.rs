@@ -29,7 +29,7 @@ fn negative_answer_is_the_expected_failure() {
     let mut sim = Simulation::default();
     sim.steps(&[
         "{step: exec a, command: exit 1, expect_failure: true}",
-        "{step: exec a, command: echo x, expect: {contains: y}, expect_failure: true}",
+        "{step: exec a, command: echo x, expect: {contains: y}, expect_failure: true, accept_warnings: ignored-expect}",
         "{step: wait a, command: 'false', timeout: 3s, expect_failure: true}",
         "{step: wait a, file: /nonesuch, timeout: 3s, expect_failure: true}",
         "{heartbeat: {from: a, exec: 'false', count: 2}, expect_failure: true}",

@@ -34,12 +34,18 @@ fn resume_does_not_turn_a_failing_warning_into_a_pass() {
 }
 
 #[test]
-fn faults_that_no_check_follows_fail_a_whole_test() {
+fn faults_without_a_check_fail_a_whole_test() {
     let mut sim = Simulation::default();
-    for steps in [&["converge a", "kill a"], &["verify a", "kill a"]] {
+    for steps in [
+        &["converge a", "kill a"],
+        &["{step: wait a, command: 'true'}", "kill a"],
+    ] {
         sim.steps(steps);
         sim.kitchen("test").exits(10).prints("[fault-not-observed]");
     }
+    sim.steps(&["verify a", "kill a"])
+        .kitchen("test")
+        .succeeds();
     sim.steps(&["converge a", "{step: kill a, for: 1s}", "verify a"]);
     sim.kitchen("test --until 2").succeeds();
     sim.steps(&["converge a"]).kitchen("test").succeeds();

@@ -10,7 +10,9 @@ const CLUSTER_STATE: &str = ".kitchen/clusters/m-host.yml";
 #[test]
 fn faults_are_undone_at_the_end_unless_the_members_are_destroyed() {
     let mut sim = Simulation::default();
-    sim.steps(&["kill a", "pause b"]).kitchen("test").succeeds();
+    sim.steps(&["verify c", "kill a", "pause b"])
+        .kitchen("test")
+        .succeeds();
     assert_eq!(sim.calls(POWER), ["kill a", "pause b"]);
     sim.kitchen("test --destroy=never")
         .succeeds()
@@ -25,7 +27,13 @@ fn faults_are_undone_at_the_end_unless_the_members_are_destroyed() {
 #[test]
 fn fault_with_a_duration_is_undone_after_it() {
     let mut sim = Simulation::default();
-    sim.steps(&["{step: pause a, for: 10s}", "stop b", "start b", "reboot c"]);
+    sim.steps(&[
+        "{step: pause a, for: 10s}",
+        "stop b",
+        "start b",
+        "reboot c",
+        "verify a b c",
+    ]);
     sim.kitchen("test --destroy=never").succeeds();
     assert_eq!(
         sim.calls(POWER),

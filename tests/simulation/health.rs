@@ -26,7 +26,7 @@ fn project(command_of_b: &str, steps: &[&str]) -> Simulation {
 }
 
 #[test]
-fn late_crash_is_a_weak_pass() {
+fn late_crash_fails_the_run() {
     for (command, text) in [
         ("service stop", "b stopped listening on 80"),
         (
@@ -42,10 +42,9 @@ fn late_crash_is_a_weak_pass() {
     ] {
         let mut sim = project(&format!("later 2 {command}"), &[]);
         sim.kitchen("test")
-            .succeeds()
+            .exits(10)
             .prints("warning[member-down]")
             .prints(text);
-        sim.kitchen("test --gate").exits(10).prints(text);
         sim.edit("- name: m", "- name: m\n  accept_warnings: [member-down]");
         sim.kitchen("test --gate").succeeds();
     }
@@ -110,10 +109,7 @@ fn crash_is_the_failure_of_the_system_and_removal_that_of_the_infrastructure() {
             .prints("b was removed");
     }
     let mut sim = project("later 2 vanish", &[]);
-    sim.kitchen("test")
-        .succeeds()
-        .prints("warning[member-down]");
-    sim.kitchen("test --gate").exits(20);
+    sim.kitchen("test").exits(20).prints("warning[member-down]");
 }
 
 #[test]
@@ -199,7 +195,7 @@ fn fault_does_not_excuse_what_it_cannot_cause() {
     ] {
         project(command, &[fault, "sleep 5s"])
             .kitchen("test")
-            .succeeds()
+            .exits(10)
             .prints("warning[member-down]");
     }
 }

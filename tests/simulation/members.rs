@@ -137,7 +137,7 @@ fn suite_with_a_space_wins_over_two_suites() {
 fn seed_decides_who_is_chosen() {
     let mut sim = Simulation::default();
     let choose_minority = |sim: &mut Simulation, seed: u32| {
-        sim.steps_with("suites: [{name: a, roles: [node]}, {name: b, roles: [node]}, {name: c, roles: [node]}]", &["converge a b c", "partition majority:role:node | minority:all", "destroy c", "stop all"]);
+        sim.steps_with("suites: [{name: a, roles: [node]}, {name: b, roles: [node]}, {name: c, roles: [node]}]", &["converge a b c", "partition majority:role:node | minority:all", "verify a", "destroy c", "stop all"]);
         let ran = sim.kitchen(&format!("test --seed {seed}")).succeeds();
         let out = ran.prints("chosen: a b\n").out;
         out.split("chosen: ").nth(1).unwrap()[3..7].to_owned()

@@ -161,6 +161,7 @@ fn recreate_can_leave_the_converge_to_a_later_step() {
             "{step: recreate b, converge: false}",
             "{step: converge b, sleep: 2}",
             "recreate b",
+            "verify b",
         ],
     );
     sim.kitchen("test").succeeds();

@@ -12,25 +12,21 @@ fn each_verified_member_needs_a_test() {
         &["{step: verify a b, playbook: a.yml}"],
     );
     sim.kitchen("test")
-        .succeeds()
+        .exits(10)
         .prints("[member-not-tested]: step 1.2: b-host");
-    sim.kitchen("test --gate --quiet").exits(10);
     sim.edit("a.yml", "a.yml, allow_empty: true");
     sim.kitchen("test --gate --quiet").succeeds();
     assert_snapshot!(sim);
 }
 
 #[test]
-fn case_that_checks_nothing_fails_only_a_gate() {
+fn case_that_checks_nothing_fails_the_run() {
     let mut sim = Simulation::default();
     sim.steps_with(
         "verifier: playbooks",
         &["{step: verify a, playbook: debug.yml}"],
     );
-    sim.kitchen("test --require-tests")
-        .succeeds()
-        .prints("[member-not-tested]");
-    sim.kitchen("test --gate").exits(10);
+    sim.kitchen("test").exits(10).prints("[member-not-tested]");
 }
 
 #[test]
@@ -99,13 +95,10 @@ fn forbidden_text_applies_to_each_turn_and_member() {
 }
 
 #[test]
-fn ignored_negation_is_a_weak_pass() {
+fn ignored_negation_is_refused() {
     let mut sim = Simulation::default();
     sim.steps(&["{step: exec a, command: '! true; true'}"]);
-    sim.kitchen("test --quiet").succeeds();
-    sim.kitchen("test --gate")
-        .exits(3)
-        .complains("[ignored-negation]");
+    sim.kitchen("test").exits(3).complains("[ignored-negation]");
     assert_snapshot!(sim);
 }
 
@@ -140,7 +133,7 @@ fn negation_is_found_in_every_check_with_a_posix_shell() {
         let mut sim = Simulation::default();
         sim.steps_with(more, &["create a", step])
             .edit("CODE", "'! a; b'");
-        let plan = sim.kitchen("plan").succeeds().out;
+        let plan = sim.kitchen("plan").out;
         assert_eq!(plan.contains("[ignored-negation]"), is_found, "{plan}");
     }
 }
@@ -171,7 +164,7 @@ fn ignored_failure_is_found_in_scripts_and_test_files() {
             .file("bin/check.sh", "set -e\n! a\nb")
             .file("vendor/check.sh", "set -e\n! a\nb")
             .file("test/integration/a/bash/a_test.sh", "[ a ] && [ b ]\nc");
-        let plan = sim.kitchen("plan").succeeds().out;
+        let plan = sim.kitchen("plan").out;
         let warning = plan
             .lines()
             .find(|line| line.contains("[ignored-negation]"));
@@ -244,7 +237,7 @@ fn command_on_a_member_that_is_off_has_not_shown_that_it_can_fail() {
 }
 
 #[test]
-fn fault_that_misses_a_later_service_is_a_weak_pass() {
+fn fault_that_misses_a_later_service_fails_the_run() {
     let mut sim = Simulation::default();
     sim.steps(&[
         "{step: exec a, command: echo 6 service fault web >> /clocks}",
@@ -253,9 +246,8 @@ fn fault_that_misses_a_later_service_is_a_weak_pass() {
         "heal",
     ]);
     sim.kitchen("test")
-        .succeeds()
+        .exits(10)
         .prints("[fault-ineffective]: step 2");
-    sim.kitchen("test --gate --quiet").exits(10);
     sim.edit("by: 1h", "by: 1h, accept_warnings: [fault-ineffective]");
     sim.kitchen("test --gate --quiet").succeeds();
     assert_snapshot!(sim);

@@ -219,7 +219,7 @@ fn checks_without_a_driver() {
     }
     sim.steps_with(suites, &["create b", "create a", "converge a"]);
     sim.kitchen("test")
-        .succeeds()
+        .exits(3)
         .prints("no `driver` is set for a-host: converges");
     assert_snapshot!(sim);
 }

@@ -103,8 +103,10 @@ fn case_keeps_its_name_if_a_step_is_inserted_or_retried() {
         assert!(before.contains(&name.into()), "{name}: {before:?}");
     }
     assert!(before.iter().all(|it| after.contains(it)), "{after:?}");
-    let mut retried =
-        list_cases(&["{name: b, retries: 2, steps: [{step: exec a, command: 'false'}]}"]);
+    let mut retried = list_cases(&[
+        "{name: b, retries: 2, steps: [{step: exec a, command: 'false'}]}",
+        "verify a",
+    ]);
     retried.retain(|it| it.starts_with("exec"));
     assert_eq!(retried, ["exec a false"]);
     assert_snapshot!(sim);

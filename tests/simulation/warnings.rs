@@ -1,4 +1,4 @@
-//! Weak passes: each is a warning, and fails a gate.
+//! The warnings of the verdict. Some fail every run, and the others only a gate.
 
 use std::path::Path;
 
@@ -15,6 +15,13 @@ fn assert_weak_pass(sim: &mut Simulation, code: &str, gate_exit: i32) {
     sim.kitchen("test --gate --quiet")
         .exits(gate_exit)
         .prints(&warning);
+}
+
+#[track_caller]
+fn assert_failing(sim: &mut Simulation, code: &str, exit: i32) {
+    sim.kitchen("test")
+        .exits(exit)
+        .prints(&format!("warning[{code}]"));
 }
 
 #[test]
@@ -102,7 +109,7 @@ fn wait_passes_only_after_the_fault() {
     sim.steps(&[
         "{during: {step: partition a | b, for: 3s}, steps: [{step: wait b, command: curl a}]}",
     ]);
-    assert_weak_pass(&mut sim, "passed-after-fault", 10);
+    assert_failing(&mut sim, "passed-after-fault", 10);
     assert_snapshot!(sim);
 }
 
@@ -119,14 +126,14 @@ fn heartbeat_ends_before_the_steps() {
 }
 
 #[test]
-fn check_that_is_cut_off_is_weak_unless_it_is_a_background_job() {
+fn check_that_is_cut_off_fails_unless_it_is_a_background_job() {
     let mut sim = Simulation::default();
     sim.steps(&[
         "verify a",
         "{during: {step: exec a, command: sleep 600}, steps: [verify a]}",
     ]);
     sim.kitchen("test --gate").succeeds();
-    assert_weak_pass(sim.edit("[verify a]", "[sleep 1s]"), "cut-off", 10);
+    assert_failing(sim.edit("[verify a]", "[sleep 1s]"), "cut-off", 10);
     sim.steps(&[
         "verify a",
         "{during: {step: wait a, command: 'false'}, steps: [verify a]}",
@@ -164,7 +171,7 @@ fn log_line_is_from_before_an_upgrade() {
     let wait = "{step: wait a, log: {file: /log, matches: ready}}";
     sim.steps(&["converge a", log, wait, "converge a", wait]);
     sim.kitchen("test")
-        .succeeds()
+        .exits(10)
         .prints("warning[stale-log-line]: step 5");
     sim.steps(&["converge a", log, wait, "converge a", log, wait]);
     sim.kitchen("test --gate --quiet").succeeds();
@@ -179,7 +186,7 @@ fn log_line_is_from_before_a_reboot() {
         "reboot a",
         "{step: wait a, log: {file: /log, matches: ready}}",
     ]);
-    assert_weak_pass(&mut sim, "stale-log-line", 10);
+    assert_failing(&mut sim, "stale-log-line", 10);
     assert_snapshot!(sim);
 }
 
@@ -189,7 +196,7 @@ fn expect_is_ignored_beside_expect_failure() {
     sim.steps(&[
         "{step: exec a, command: 'false', expect: {contains: denied}, expect_failure: true}",
     ]);
-    assert_weak_pass(&mut sim, "ignored-expect", 3);
+    assert_failing(&mut sim, "ignored-expect", 3);
     assert_snapshot!(sim);
 }
 
@@ -205,7 +212,7 @@ fn expected_failure_comes_from_a_wrong_name() {
 fn block_fails_before_its_last_check() {
     let mut sim = Simulation::default();
     sim.steps(&["{rolling: {step: exec a b, command: test -e /secret}, expect_failure: true}"]);
-    assert_weak_pass(&mut sim, "checks-not-reached", 10);
+    assert_failing(&mut sim, "checks-not-reached", 10);
     assert_snapshot!(sim);
 }
 
@@ -224,7 +231,7 @@ fn no_step_runs_a_directory_of_tests() {
     let mut sim = Simulation::default();
     sim.steps_with("verifier: busser", &["{step: exec a, command: 'true'}"]);
     sim.file("test/integration/a/bash/own_test.sh", "true");
-    assert_weak_pass(&mut sim, "tests-not-run", 3);
+    assert_failing(&mut sim, "tests-not-run", 3);
     assert_snapshot!(sim);
 }
 
@@ -235,7 +242,7 @@ fn no_step_runs_the_verifier_of_a_suite() {
         "suites: [{name: a}, {name: b, verifier: {name: shell, command: 'false'}}]",
         &["converge b", "verify a"],
     );
-    assert_weak_pass(&mut sim, "verifier-not-run", 3);
+    assert_failing(&mut sim, "verifier-not-run", 3);
     assert_snapshot!(sim);
 }
 

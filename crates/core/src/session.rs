@@ -7,7 +7,7 @@ use std::time::Instant;
 use banquet_sdk_tools::Secrets;
 
 use crate::compat::tree::{TABLE, read_node, read_plan, write_plan};
-use crate::config::{self, Config, LoadOptions, Problem};
+use crate::config::{self, Config, LoadOptions, Problem, Severity};
 use crate::matrix::{Cluster, Instance, Matrix, Selection, load_without_steps, read_single_step};
 use crate::plan::{self, Command, Facts, Obstacle, Plan, Planner, Strays, Subject};
 use crate::record::Runs;
@@ -210,7 +210,10 @@ impl Session {
             let message = format!("a gate allows no warning: {}", warning.message);
             Obstacle::new(message, warning.help.iter().cloned().collect())
         };
-        known.chain(&unknown).map(refuse).collect()
+        let all = known.chain(&unknown);
+        all.filter(|problem| problem.severity == Severity::Warning)
+            .map(refuse)
+            .collect()
     }
 
     /// The plan for one step on `cluster`. `step` is YAML, as an item of `steps`. If the step passes,

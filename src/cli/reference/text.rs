@@ -106,7 +106,7 @@ pub fn warning(code: &str) -> Option<String> {
             "It fails a multisuite if the kitchen is sure of it, and always with --gate."
         }
         WarningCode::FaultNotObserved => {
-            "It fails with --gate, and in a multisuite if no check follows any fault."
+            "It fails with --gate, and in a multisuite whose faults have no check at all."
         }
         WarningCode::StaleRead => {
             "It fails with --gate, and in a multisuite if the last read lacks the write."

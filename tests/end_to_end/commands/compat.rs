@@ -86,7 +86,7 @@ fn errors_have_the_exit_code_of_the_configuration() {
 
 #[test]
 fn what_is_run_in_order_by_hand_becomes_a_multisuite() {
-    let config = "platforms: [{name: a}]\nsuites: [{name: web}, {name: db}]\n";
+    let config = "driver: dummy\nplatforms: [{name: a}]\nsuites: [{name: web}, {name: db}]\n";
     let project = Project::new().file("kitchen.yml", config).file(
         "Makefile",
         "test:\n\tkitchen converge db && kitchen converge web && kitchen verify web\n",

@@ -71,7 +71,7 @@ fn the_loader_shows_what_was_merged_before_old_forms_are_moved() {
 
 #[test]
 fn debug_traces_calls_and_the_verdict_without_secrets() {
-    let project = project().file("kitchen.local.yml", "multisuites: [{name: m, steps: [{step: exec a, command: \"echo \\\"invalid option it's-hush-1234\\\"; false\", expect_failure: true}]}]");
+    let project = project().file("kitchen.local.yml", "multisuites: [{name: m, accept_warnings: verifier-not-run, steps: [{step: exec a, command: \"echo \\\"invalid option it's-hush-1234\\\"; false\", expect_failure: true}]}]");
     let traces = project.kitchen("test -l debug").succeeds().err;
     for text in [
         "command on a-host took ",

@@ -270,6 +270,7 @@ platforms: [{{name: debian-12}}]
 suites: [{{name: web}}]
 multisuites:
 - name: shop
+  accept_warnings: verifier-not-run
   steps:
 {steps}"
     );

@@ -19,12 +19,13 @@ platforms: [{name: host}]
 suites: [{name: a, roles: [web]}, {name: b, roles: [web]}]
 multisuites:
 - name: pair
+  accept_warnings: verifier-not-run
   steps:
 ";
 
 fn pair(steps: &str) -> Project {
     let text = format!(
-        "{DUMMIES}suites: [{{name: a, roles: [web]}}, {{name: b}}]\nmultisuites:\n- name: pair\n  steps:\n{steps}"
+        "{DUMMIES}suites: [{{name: a, roles: [web]}}, {{name: b}}]\nmultisuites:\n- name: pair\n  steps:\n{steps}  accept_warnings: verifier-not-run\n"
     );
     Project::new().file("kitchen.yml", &text)
 }

@@ -23,6 +23,7 @@ multisuites:
   - {step: kill db, process: x, signal: SIGTERM}
   - {step: wait db, port: '5432'}
   - {step: exec db, command: 'false', expect_failure: 'true'}
+  - verify db
 ";
     project(text).kitchen("validate").succeeds();
 }

@@ -84,6 +84,7 @@ platforms: [{name: host}]
 suites: [{name: a}, {name: b}]
 multisuites:
 - name: pair
+  accept_warnings: verifier-not-run
   steps:
   - step: exec a
     command: |

@@ -39,7 +39,7 @@ fn limit_of_zero_gets_its_command() {
 #[ignore_without("sandbox")]
 #[test]
 fn network_fault_does_not_hide_the_restriction() {
-    let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b]}]";
+    let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b, verify a]}]";
     let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
     let project = project.file("kitchen.local.yml", cluster);
     project.kitchen("test").exits(3).complains("sudo sysctl");

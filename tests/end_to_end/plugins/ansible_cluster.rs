@@ -157,7 +157,7 @@ fn only_a_task_that_can_fail_tests_its_members() {
             &play(hosts, &format!("  - debug: {{}}\n  - {task}\n")),
         );
     }
-    let output = project.kitchen("test").succeeds().transcript();
+    let output = project.kitchen("test").exits(10).transcript();
     for ((_, task, untested), number) in playbooks.iter().zip(1..) {
         let is_untested =
             |member: &u8| output.contains(&format!("[member-not-tested]: step {number}.{member}"));

@@ -123,7 +123,7 @@ fn fill_with_free_space_is_ineffective_if_root_writes() {
 {step: exec a, command: 'exec 3>/srv/data; setsid sleep 600 </dev/null >/dev/null 2>&1 &'}
 {step: fill a, path: /srv, free: 1MB, for: 1ms}";
     let ran = pair(&json!({"boot_cache": false}), steps).kitchen("test");
-    ran.succeeds()
+    ran.exits(10)
         .prints("[fault-ineffective]: step 4: `fill a` on a-vm: root writes to /srv")
         .prints_no("[fault-ineffective]: step 2");
 }
@@ -200,7 +200,7 @@ fn a_guest_reaches_only_the_allowed_port_of_the_workstation() {
 #[test]
 fn other_drivers_refuse_the_fault_disk_and_a_users_own_fault_of_that_name_wins() {
     let config = "driver: dummy\nplatforms: [{name: p}]\nsuites: [{name: a}]\n\
-                  multisuites: [{name: m, steps: [{step: disk a, for: 1ms KEYS}]}]\n";
+                  multisuites: [{name: m, steps: [{step: disk a, for: 1ms KEYS}], accept_warnings: fault-not-observed}]\n";
     let with = |keys: &str, more: &str| {
         Project::new().file("kitchen.yml", &(config.replace("KEYS", keys) + more))
     };

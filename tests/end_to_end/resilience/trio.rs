@@ -15,7 +15,8 @@ pub fn trio(top: &str, keys: &str, steps: &str) -> Project {
         .collect();
     let config = format!(
         "{top}\nplatforms: [{{name: p}}]\nsuites: [{suites}]\nmultisuites:\n- name: trio\n  \
-         steps:\n  - concurrent: [converge a, converge b, converge c]{steps}\n"
+         steps:\n  - concurrent: [converge a, converge b, converge c]{steps}\n  \
+         accept_warnings: fault-not-observed\n"
     );
     Project::new().file("kitchen.yml", &config)
 }

@@ -16,7 +16,7 @@ pub fn local_config(steps: &str) -> String {
     format!(
         "driver: exec\ntransport: exec\nprovisioner: {{name: shell, command: echo}}\n\
          verifier: {{name: shell, command: test -d /}}\nplatforms: [{{name: host}}]\nsuites: [{{name: db}}]\n\
-         multisuites: [{{name: shop, steps: [{steps}]}}]\n"
+         multisuites: [{{name: shop, accept_warnings: verifier-not-run, steps: [{steps}]}}]\n"
     )
 }
 

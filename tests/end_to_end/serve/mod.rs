@@ -22,7 +22,7 @@ fn shop_config(steps: &str) -> String {
     format!(
         "driver: dummy\ntransport: dummy\nprovisioner: dummy\nverifier: dummy\nplatforms: [{{name: host}}]\n\
          suites: [{{name: db}}, {{name: web}}]\n\
-         multisuites: [{{name: shop, steps: [setup db web, {steps}]}}]\n"
+         multisuites: [{{name: shop, accept_warnings: fault-not-observed, steps: [setup db web, {steps}]}}]\n"
     )
 }
 

@@ -33,6 +33,7 @@ platforms: [{name: host}]
 suites: [{name: a, roles: [first]}, {name: b}]
 multisuites:
 - name: pair
+  accept_warnings: verifier-not-run
   steps:
 ";
 

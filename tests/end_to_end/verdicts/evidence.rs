@@ -24,6 +24,15 @@ fn assert_weak_pass(project: &Project, code: &str, gate_exit: i32) {
     assert!(transcript.contains(&warning), "{transcript}");
 }
 
+#[track_caller]
+fn assert_failing(project: &Project, code: &str, exit: i32) {
+    let transcript = project.kitchen(TEST).exits(exit).transcript();
+    assert!(
+        transcript.contains(&format!("warning[{code}]")),
+        "{transcript}"
+    );
+}
+
 #[ignore_without("sandbox")]
 #[test]
 fn destroy_ignores_a_broken_step() {
@@ -50,14 +59,14 @@ fn environment_keeps_its_spelling() {
 #[test]
 fn expected_failure_of_rolling_must_reach_every_member() {
     let project = case!("expected-failure-of-rolling", "sandbox");
-    assert_weak_pass(&project, "checks-not-reached", 10);
+    assert_failing(&project, "checks-not-reached", 10);
 }
 
 #[test]
 #[ignore = "slow, needs sandbox"]
 fn expected_failure_must_have_the_stated_reason() {
     let project = case!("expected-failure-with-a-reason", "sandbox");
-    assert_weak_pass(&project, "ignored-expect", 3);
+    assert_failing(&project, "ignored-expect", 3);
     let original = project.read("kitchen.yml");
     for (reason, code) in [
         ("{contains: permission denied}", 10),
@@ -77,9 +86,9 @@ fn expected_failure_must_have_the_stated_reason() {
 
 #[test]
 #[ignore = "needs python3, curl, sandbox"]
-fn wait_that_passes_after_the_fault_is_weak() {
+fn wait_that_passes_after_the_fault_fails() {
     let project = case!("fault-ends-before-the-check", "sandbox", "python3", "curl");
-    assert_weak_pass(&project, "passed-after-fault", 10);
+    assert_failing(&project, "passed-after-fault", 10);
 }
 
 #[test]
@@ -92,10 +101,9 @@ fn fault_in_during_ends_with_its_block() {
 
 #[ignore_without("sandbox")]
 #[test]
-fn gate_stops_commands_at_their_first_error() {
+fn commands_stop_at_their_first_error() {
     let project = case!("first-line-and-pipe-fail", "sandbox");
-    project.kitchen(TEST).succeeds();
-    project.kitchen(GATE).exits(10).complains("in step 1 of");
+    project.kitchen(TEST).exits(10).complains("in step 1 of");
 }
 
 #[test]
@@ -166,10 +174,10 @@ fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
 
 #[test]
 #[ignore = "slow, needs sandbox"]
-fn log_line_from_before_the_reboot_is_weak() {
+fn log_line_from_before_the_reboot_fails() {
     let project = case!("log-line-from-before-the-reboot", "sandbox");
     let text = project.read("kitchen.yml").replace("1s}", "4s}");
-    assert_weak_pass(&project.file("kitchen.yml", &text), "stale-log-line", 10);
+    assert_failing(&project.file("kitchen.yml", &text), "stale-log-line", 10);
 }
 
 #[test]

@@ -184,6 +184,12 @@ fn run_takes_the_expectations_of_exec() {
 }
 
 #[test]
+fn expected_failure_takes_a_bare_exit_code() {
+    test_step("{step: run, command: exit 2, expect_failure: 2}").succeeds();
+    test_step("{step: run, command: exit 1, expect_failure: 2}").exits(10);
+}
+
+#[test]
 fn tests_count_as_run_if_any_multisuite_runs_them() {
     let config = "driver: exec\nprovisioner: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]
 multisuites:\n- {name: first, steps: [STEP]}\n- {name: second, steps: [{step: exec a, command: ls}]}";

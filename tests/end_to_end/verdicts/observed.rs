@@ -36,6 +36,14 @@ fn assert_weak_pass(project: &Project, code: &str, gate_exit: i32) {
 }
 
 #[track_caller]
+fn assert_failing(project: &Project, code: &str, exit: i32) {
+    assert_shows(
+        &project.kitchen(TEST).exits(exit),
+        &format!("warning[{code}]"),
+    );
+}
+
+#[track_caller]
 fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
     let running = project.start(GATE).until("Finished step 3.2");
     sleep(Duration::from_millis(500));
@@ -55,7 +63,7 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
 #[ignore = "needs ansible, sandbox"]
 fn task_that_only_prints_is_no_test() {
     let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
-    assert_weak_pass(&project, "member-not-tested", 10);
+    assert_failing(&project, "member-not-tested", 10);
 }
 
 #[test]
@@ -63,7 +71,7 @@ fn task_that_only_prints_is_no_test() {
 fn each_verified_member_needs_a_test() {
     let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
     project.kitchen(GATE).exits(10);
-    assert_weak_pass(&project.env("MEMBERS", "web1 db1"), "member-not-tested", 10);
+    assert_failing(&project.env("MEMBERS", "web1 db1"), "member-not-tested", 10);
 }
 
 #[test]
@@ -178,7 +186,7 @@ fn broken_pipe_before_grep_passes_the_gate() {
 #[ignore = "slow, needs sandbox"]
 fn every_second_answer_is_no_recovery() {
     let project = case!("half-of-the-requests-lost", "sandbox");
-    assert_weak_pass(&project, "unsteady-service", 10);
+    assert_failing(&project, "unsteady-service", 10);
 }
 
 #[test]
@@ -203,9 +211,9 @@ fn mutation_reaches_the_check_behind_a_wait() {
 
 #[test]
 #[ignore = "slow, needs sandbox"]
-fn ignored_negation_is_weak() {
+fn ignored_negation_is_refused() {
     let project = case!("negated-line-is-ignored", "sandbox");
-    assert_weak_pass(&project, "ignored-negation", 3);
+    assert_failing(&project, "ignored-negation", 3);
 }
 
 #[test]
@@ -213,7 +221,7 @@ fn ignored_negation_is_weak() {
 fn writes_must_come_back() {
     let project = case!("no-write-after-the-upgrade", "sandbox");
     project.kitchen(GATE).succeeds();
-    assert_weak_pass(
+    assert_failing(
         &project.env("UPGRADE", "touch /tmp/read-only"),
         "unsteady-service",
         10,
@@ -268,7 +276,7 @@ fn word_in_a_command_is_no_evidence() {
 }
 
 #[test]
-fn ignored_failure_in_a_test_of_bats_is_weak() {
+fn ignored_failure_in_a_test_of_bats_is_refused() {
     let config = "driver: dummy\nverifier: bats\nplatforms: [{name: p}]\nsuites: [{name: a}]\n\
                   multisuites: [{name: m, steps: [verify a, {step: verify a, tests: [more]}]}]\n";
     let test = |line: &str| format!("@test one {{\n  {line}\n  echo\n}}\n");
@@ -277,7 +285,7 @@ fn ignored_failure_in_a_test_of_bats_is_weak() {
         .file("test/integration/a/bats/a.bats", &test("false && true"))
         .file("more/b.bats", &test("! true"))
         .kitchen("plan")
-        .succeeds()
+        .exits(3)
         .prints("`&&` of `false && true` in test/integration/a/bats/a.bats")
         .prints("the result of `! true` in more/b.bats");
 }

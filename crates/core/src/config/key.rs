@@ -75,6 +75,16 @@ pub(crate) const SCALAR: Type = Either(&[Text, Number, Type::Flag, Null]);
 pub(crate) const ANY_MAP: Type = Type::Map(&Type::Any);
 /// A step or a block.
 pub(crate) const STEP: Type = Either(&[Text, Type::Ref("Step")]);
+/// The keys of a step that can contain more steps.
+pub(crate) const BLOCK_KEYS: [&str; 7] = [
+    "steps",
+    "concurrent",
+    "during",
+    "rolling",
+    "before",
+    "after",
+    "back",
+];
 
 impl Type {
     /// The keys of the map that a value of this type is or contains.

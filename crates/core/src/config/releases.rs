@@ -11,6 +11,7 @@ use super::based_on::{self, maps_in};
 use super::check::items;
 use super::files;
 use super::generated::insert;
+use super::key::BLOCK_KEYS;
 use super::loaded::Config;
 use super::node::{Map, Node, Value};
 use super::options::LoadOptions;
@@ -76,8 +77,9 @@ fn collect_targets<'a>(node: &'a Node, targets: &mut Vec<Option<&'a Node>>) {
         return;
     }
     let entries = node.as_map().into_iter().flatten();
-    let values = entries.map(|(_, entry)| &entry.node);
-    let blocks = values.filter(|value| value.as_str().is_none());
+    let blocks = entries
+        .filter(|(key, entry)| entry.node.as_str().is_none() || BLOCK_KEYS.contains(&key.as_str()))
+        .map(|(_, entry)| &entry.node);
     for inner in blocks.chain(node.as_list().into_iter().flatten()) {
         collect_targets(inner, targets);
     }

@@ -9,6 +9,7 @@ use std::collections::HashSet;
 use banquet_sdk::names;
 
 use super::names::Filter;
+use crate::config::key::BLOCK_KEYS;
 use crate::config::{self, Config, Node, Problem, Span, Value};
 use crate::matrix::model::cluster::Matrix;
 use crate::matrix::sections::levels::Item;
@@ -28,15 +29,6 @@ const SECTIONS: [&str; 5] = [
     "provisioner",
     "verifier",
     "lifecycle",
-];
-/// The keys of a step that can contain more steps.
-const BLOCK_KEYS: [&str; 6] = [
-    "steps",
-    "concurrent",
-    "during",
-    "rolling",
-    "before",
-    "after",
 ];
 
 /// Fails if the matrix of `config` would exceed a limit.

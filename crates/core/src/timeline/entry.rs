@@ -55,6 +55,9 @@ pub enum Observed {
         took: u64,
         exit_code: Option<i64>,
         forced_by: Option<String>,
+        /// Whether the step has `graceful`.
+        #[serde(default)]
+        is_checked: bool,
     },
     /// A member has come back at another address.
     Moved {

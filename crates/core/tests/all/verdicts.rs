@@ -263,7 +263,7 @@ impl Case {
         }
     }
 
-    /// Runs the test, and checks that only a gate fails because of a weak pass.
+    /// Runs the test, and checks that only a gate fails because of advice.
     #[tokio::main(flavor = "current_thread", start_paused = true)]
     async fn actual_verdict(&self, simulation: &Simulation) -> (Verdict, Outcome) {
         let project = Project::with_whole_file(&self.configuration());
@@ -288,18 +288,24 @@ impl Case {
             });
         }
         let find_warning = async {
-            let mut has_warning = false;
+            let mut warnings = Vec::new();
             while let Some(event) = events.recv().await {
-                has_warning |= matches!(event.kind, EventKind::PassedWeakly { .. });
+                if let EventKind::PassedWeakly { warning, .. } = event.kind {
+                    warnings.push(warning);
+                }
             }
-            has_warning
+            warnings
         };
-        let (mut summary, has_warning) = tokio::join!(run, find_warning);
+        let (mut summary, warnings) = tokio::join!(run, find_warning);
+        let has_warning = !warnings.is_empty();
+        let has_failing = warnings.iter().any(|warning| warning.fails);
         let outcome = summary.subjects.remove(0).outcome;
         let verdict = match &outcome {
             Outcome::Passed if !has_warning => Verdict::Green,
-            Outcome::Passed if !self.gate => Verdict::Weak,
-            Outcome::Failed(failure) if is_weak_pass(failure) && self.gate && has_warning => {
+            Outcome::Passed if !self.gate && !has_failing => Verdict::Weak,
+            Outcome::Failed(failure)
+                if is_weak_pass(failure) && (self.gate || has_failing) && has_warning =>
+            {
                 Verdict::Weak
             }
             Outcome::Failed(failure)

@@ -31,8 +31,8 @@ pub(crate) const OPTION_KEYS: &[Key] = keys! {
     until: Word("failure");
     /// A failure is only a warning.
     allow_failure: Flag, default "false";
-    /// The step must fail. A map gives the reason.
-    expect_failure: Either(&[Flag, Object(keys! {
+    /// The step must fail. A map gives the reason, and a number the exit code.
+    expect_failure: Either(&[Flag, Integer, Object(keys! {
         /// The exit code of its command.
         exit_code: Integer;
         /// Text in its standard output or standard error.
@@ -104,9 +104,14 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
 
 /// `expect_failure: {exit_code, contains, matches}`; `None` for `true` and `false`.
 fn failure_reason(fields: &mut Fields<'_, '_>) -> Result<Option<FailureReason>, Incomplete> {
-    let is_map = fields
-        .take("expect_failure")
-        .is_some_and(|it| it.as_map().is_some());
+    let node = fields.take("expect_failure");
+    if node.is_some_and(|node| node.to_json().as_u64().is_some_and(|code| code > 0)) {
+        return Ok(Some(FailureReason {
+            exit_code: fields.number("expect_failure"),
+            ..FailureReason::default()
+        }));
+    }
+    let is_map = node.is_some_and(|node| node.as_map().is_some());
     let Some(mut inner) = is_map.then(|| fields.inner("expect_failure")).flatten() else {
         return Ok(None);
     };

@@ -29,7 +29,7 @@ pub(super) async fn report_restored(
         } else {
             let help = "Load the member's firewall before the fault, or without `flush ruleset`.";
             FaultTarget::new(machine, &fault.step, "")
-                .report_miss(reason, help)
+                .report_doubt(reason, help)
                 .await;
         }
     }

@@ -49,6 +49,7 @@ pub(in crate::run) async fn report(
         took: micros(ending.took),
         exit_code: ending.exit_code,
         forced_by: ending.forced_by,
+        is_checked: must_be_graceful,
     });
 }
 

@@ -42,8 +42,8 @@ fn find_hint(command: &str, exit_code: i32) -> Option<String> {
         .iter()
         .position(|part| part.is_piped && !runs_one_of(part, &["echo", "printf"]))?;
     let last = commands[writer..].iter().find(|part| !part.is_piped)?;
-    // This is how grep reports that nothing matches.
-    if exit_code == 1 && runs_one_of(last, &["grep"]) {
+    // This is how these programs say no.
+    if exit_code == 1 && runs_one_of(last, &["grep", "diff", "cmp", "jq"]) {
         return None;
     }
     Some("Commands run with `pipefail`, so the exit code may be that of an earlier part of a pipe. If that part may fail, write `{ COMMAND || true; } | …`.".into())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::contact::{Contact, contact_after, contact_during};
 use super::evidence::{Evidence, FaultSpan, Observation};
-use super::traffic::{Measurements, has_witness};
+use super::traffic::{Measurements, has_tested_shutdown, has_witness};
 use crate::matrix::{WarningCode, WeakPass};
 use crate::timeline::checks::Timing;
 use crate::timeline::outline::Outline;
@@ -152,7 +152,7 @@ impl<'a> Checks<'a> {
                 let warning = warning(&span.step, span, contact);
                 review
                     .warnings
-                    .push(warning.fails_if(self.has_tested_no_fault()));
+                    .push(warning.fails_if(self.has_tested_nothing()));
             }
             return;
         }
@@ -170,18 +170,21 @@ impl<'a> Checks<'a> {
         }
     }
 
-    /// Whether all checks, also those of `ready`, had ended before the first fault.
-    fn has_tested_no_fault(&self) -> bool {
+    /// Whether the run has no check but waits before its first fault, which only prepare it.
+    fn has_tested_nothing(&self) -> bool {
         let mut faults = self.evidence.faults.iter();
         let first = faults.find(|span| span.class != FaultClass::Converge);
-        first.is_some_and(|span| self.not_before(&[span]).next().is_none())
+        self.evidence.observations.iter().all(|check| {
+            check.timing == Timing::LastProbe && first.is_some_and(|span| check.ended < span.from)
+        })
     }
 
     fn contact_of_fault(&self, spans: &[&'a FaultSpan]) -> Contact {
         let contact = self.contact_of_checks(spans);
         let plan = &self.evidence.plan;
         if contact < Contact::Assumed
-            && has_witness(plan, &self.measurements, spans, self.not_before(spans))
+            && (has_witness(plan, &self.measurements, spans, self.not_before(spans))
+                || has_tested_shutdown(self.evidence, &self.measurements, spans[0]))
         {
             return Contact::Met;
         }

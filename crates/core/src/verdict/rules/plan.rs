@@ -228,7 +228,13 @@ fn unused_shared_verifier(
         let mut members = cluster.members.iter();
         members.any(|member| !cluster.verifies(&member.suite).is_empty())
     });
-    (!is_reported && !has_verify).then(|| warning_for_omission(cluster, &omission, &[]))
+    // A suite outside of clusters runs it in its own test.
+    let has_other_use = matrix
+        .instances
+        .iter()
+        .any(|instance| instance.cluster.is_none());
+    (!is_reported && !has_verify && !has_other_use)
+        .then(|| warning_for_omission(cluster, &omission, &[]))
 }
 
 fn first_step(cluster: &Cluster, is_wanted: &dyn Fn(&StepNode) -> bool) -> Vec<usize> {

@@ -24,7 +24,7 @@ pub(super) fn unkept_promises(evidence: &Evidence) -> Vec<WeakPass> {
         Observed::NotTested { member } => Some(WeakPass::new(
             WarningCode::MemberNotTested,
             step,
-            format!("{member} was verified, but no test that can fail ran for it"),
+            format!("{member} was verified without a test that can fail"),
             "Check the groups and conditions that choose its tests. If it needs none, leave it out of the step, or write `allow_empty: true`.",
         )),
         Observed::TestsLeftOut { message, help } => Some(WeakPass::new(

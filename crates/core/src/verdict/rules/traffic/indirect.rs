@@ -1,16 +1,17 @@
 //! Evidence for a fault that the check's own packets have not met: the fault has hit a service whose
-//! work a check looks at, or the test is to show that other members work beside it.
+//! work a check looks at, a check has met the shutdown before it, or the test is to show that other
+//! members work beside it.
 
 use std::collections::BTreeSet;
 
 use super::dependencies::Node;
 use super::index::Measurements;
-use super::reach::list_asked;
-use crate::timeline::Period;
+use super::reach::{Finding, find_contact, list_asked};
 use crate::timeline::checks::Timing;
 use crate::timeline::outline::{Outline, Trait};
 use crate::timeline::traffic::FaultClass;
-use crate::verdict::rules::evidence::{FaultSpan, Observation};
+use crate::timeline::{Observed, Period};
+use crate::verdict::rules::evidence::{Evidence, FaultSpan, Observation};
 
 /// Whether a network fault has hit the packets of services, and one of `checks` has then looked at such
 /// a service or at one that it uses. A sender that buffers shows its result only later and elsewhere.
@@ -45,6 +46,34 @@ pub(crate) fn has_witness<'a>(
         }
         let asked = list_asked(measurements, check, span, Period::new(span.from, u64::MAX));
         !asked.services.is_disjoint(&affected)
+    })
+}
+
+/// Whether the shutdown that begins `span` was tested: by `graceful`, or by a request that
+/// was open then. The fault itself is in force only when the member is off.
+pub(crate) fn has_tested_shutdown<'a>(
+    evidence: &'a Evidence,
+    measurements: &Measurements<'a>,
+    span: &'a FaultSpan,
+) -> bool {
+    let mut entries = evidence
+        .entries
+        .iter()
+        .filter(|entry| entry.step == span.step);
+    entries.any(|entry| {
+        let Observed::Shutdown {
+            took, is_checked, ..
+        } = entry.observed
+        else {
+            return false;
+        };
+        let shutdown = Period::new(entry.at.saturating_sub(took), entry.at);
+        let was_open = |check: &'a Observation| {
+            check.timing == Timing::Once
+                && shutdown.overlaps(Period::new(check.began, check.ended))
+                && find_contact(measurements, check, span, shutdown, None) != Finding::NotMet
+        };
+        is_checked || evidence.observations.iter().any(was_open)
     })
 }
 

@@ -10,6 +10,6 @@ mod reach;
 mod totals;
 
 pub(super) use index::Measurements;
-pub(super) use indirect::{has_witness, tests_bystander};
+pub(super) use indirect::{has_tested_shutdown, has_witness, tests_bystander};
 pub(super) use reach::{Finding, find_contact};
 pub(crate) use totals::count_fault_packets;
