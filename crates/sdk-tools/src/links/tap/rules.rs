@@ -6,8 +6,9 @@ use crate::encoding::hex;
 use crate::links::holders::table::{LOOPBACK, META_INPUT_INTERFACE, QUEUE_STATEMENTS};
 use crate::netlink::CREATE;
 use crate::netlink::nftables::{
-    ACCEPT, DELETE_TABLE, EQUAL, Expressions, INET, META_PROTOCOL, NEW_TABLE, NamedTable, TCP,
-    TRANSPORT_HEADER, compare, hook, load, mask, meta, number, transaction, verdict,
+    ACCEPT, DELETE_TABLE, EQUAL, Expressions, INET, IPV4, IPV6, JUMP, META_FAMILY, META_PROTOCOL,
+    NEW_TABLE, NamedTable, TCP, TRANSPORT_HEADER, compare, hook, load, mask, meta, number,
+    transaction, verdict,
 };
 
 /// Each tap chooses a queue in this range, because the last one may not have ended yet.
@@ -17,13 +18,16 @@ const INPUT: u32 = 1;
 const OUTPUT: u32 = 3;
 /// After the member's own filter.
 const PRIORITY: i32 = 10;
+const META_LENGTH: u32 = 0;
 const META_OUTPUT_INTERFACE: u32 = 5;
 const TABLE_FLAGS: u16 = 2;
 /// The kernel deletes such a table when the socket that has created it closes. It needs Linux 5.12.
 const OWNED: u32 = 2;
+/// The upper half of this byte is the length of the TCP header, in words of four bytes.
+const TCP_LENGTH_OFFSET: u32 = 12;
 const TCP_FLAGS_OFFSET: u32 = 13;
 const FIN: u8 = 1;
-const PSH: u8 = 8;
+const CLOSE_CHAIN: &str = "close";
 
 /// The first line for a tap: its queue, the removal of its table, and the ways to create that.
 pub(super) fn encode_setup() -> String {
@@ -51,9 +55,9 @@ fn encode_table(table: &NamedTable<'_>, flags: u32, enqueue: Expressions) -> Vec
     let skip_close = [
         is_tcp.clone(),
         load(TRANSPORT_HEADER, TCP_FLAGS_OFFSET, 1),
-        mask(&[FIN | PSH]),
+        mask(&[FIN]),
         compare(EQUAL, &[FIN]),
-        verdict(ACCEPT, None),
+        verdict(JUMP, Some(CLOSE_CHAIN)),
     ];
     let enqueue = [is_tcp, enqueue].concat();
     let incoming = [skip_loopback(META_INPUT_INTERFACE), enqueue.clone()];
@@ -64,7 +68,28 @@ fn encode_table(table: &NamedTable<'_>, flags: u32, enqueue: Expressions) -> Vec
     ];
     transaction(&[
         table.request(NEW_TABLE, CREATE, &[number(TABLE_FLAGS, flags)]),
+        table.chain(CLOSE_CHAIN, &[], &accept_without_payload()),
         table.chain("input", &hook("filter", INPUT, PRIORITY), &incoming),
         table.chain("output", &hook("filter", OUTPUT, PRIORITY), &outgoing),
     ])
+}
+
+/// A FIN can carry the last message. nftables cannot subtract, so there is a rule for each length of the headers.
+fn accept_without_payload() -> Vec<Expressions> {
+    let mut rules = Vec::new();
+    for (family, ip_header) in [(IPV4, 20), (IPV6, 40)] {
+        for words in 5..=15_u8 {
+            let length = ip_header + 4 * u32::from(words);
+            let rule = [
+                meta(META_FAMILY, &[family]),
+                meta(META_LENGTH, &length.to_le_bytes()),
+                load(TRANSPORT_HEADER, TCP_LENGTH_OFFSET, 1),
+                mask(&[0xf0]),
+                compare(EQUAL, &[words << 4]),
+                verdict(ACCEPT, None),
+            ];
+            rules.push(rule.concat());
+        }
+    }
+    rules
 }
