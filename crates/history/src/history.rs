@@ -13,6 +13,8 @@ use crate::unread::{Unread, begins_like_result, named_process};
 const OPERATIONS: usize = 2_000_000;
 const BYTES: usize = 256 << 20;
 
+const NOT_UTF8: &str = "has bytes that are not UTF-8, or U+FFFD in their place, so different values could look the same. Let the client print UTF-8";
+
 /// What the client knows about the effect of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
@@ -319,6 +321,13 @@ impl History {
             name.unwrap_or_default(),
             key.unwrap_or(DEFAULT_KEY),
         ];
+        // After `fail` and `info`, the rest of the line is only a reason.
+        let mut compared = head.into_iter().chain([&*parsed.values]);
+        if matches!(kind, Kind::Invoke | Kind::Ok)
+            && compared.any(|text| text.contains(char::REPLACEMENT_CHARACTER))
+        {
+            return Err(wrong(NOT_UTF8));
+        }
         self.unread.note_used(parsed, head);
         // No check reads these values, so the line of another thread could hide in them.
         if !parsed.is_object && kind != Kind::Ok {

@@ -188,13 +188,15 @@ pub(crate) fn unquote(text: &str) -> Option<Cow<'_, str>> {
     let length = quoted_length(quoted).filter(|length| *length == quoted.len())?;
     let content = &quoted[1..length - 1];
     Some(if content.contains('\\') {
-        unescape(content).into()
+        // Go and Ruby use double quotes, and escape only those bytes that are no characters.
+        unescape(content, text.starts_with(['b', '"'])).into()
     } else {
         content.into()
     })
 }
 
-fn unescape(mut text: &str) -> String {
+/// With `has_bytes`, `\xfc` is a byte that must differ from `ü`. Otherwise it is that character, as in Python's text.
+fn unescape(mut text: &str, has_bytes: bool) -> String {
     let mut bytes = Vec::new();
     while let Some((before, escape)) = text.split_once('\\') {
         bytes.extend(before.bytes());
@@ -204,11 +206,14 @@ fn unescape(mut text: &str) -> String {
         });
     }
     bytes.extend(text.bytes());
-    // In Python's bytes `\xc3` is a part of UTF-8, and in its text `\xa0` is a character.
     let mut unescaped = String::new();
     for chunk in bytes.utf8_chunks() {
         unescaped += chunk.valid();
-        unescaped.extend(chunk.invalid().iter().copied().map(char::from));
+        if has_bytes {
+            unescaped.extend(chunk.invalid().escape_ascii().map(char::from));
+        } else {
+            unescaped.extend(chunk.invalid().iter().copied().map(char::from));
+        }
     }
     unescaped
 }

@@ -69,6 +69,32 @@ fn a_list_has_the_same_elements_in_every_notation() {
 }
 
 #[test]
+fn different_bytes_are_never_one_value() {
+    gives(
+        Check::Set,
+        &[
+            ("add k M\u{FFFD}ller; read k M\u{FFFD}ller", "not UTF-8"),
+            ("add \u{FFFD} 1; read \u{FFFD} 1", "not UTF-8"),
+            ("add k 1; read k 1 \u{FFFD}", "not UTF-8"),
+            (
+                "invoke 1 add k 2; info 1 add k 2 zur\u{FFFD}ckgesetzt; add k 1; read k 1",
+                "holds",
+            ),
+            (
+                r"add k b'\xfc'; add k b'\xc3\xbc'; read k [b'\xfc']",
+                "lost",
+            ),
+            (r#"add k "\xFC"; add k "ü"; read k ["ü"]"#, "lost"),
+            (
+                r"add k b'\xfc'; add k ü; read k [b'\xc3\xbc', b'\xfc']",
+                "holds",
+            ),
+            (r"add k ü; read k ['\xfc']", "holds"),
+        ],
+    );
+}
+
+#[test]
 fn no_value_has_many_spellings() {
     for nil in [
         "nil",
