@@ -101,7 +101,7 @@ explore:
   fail_fast: false
   seed: 1
   concurrency: 1            # or auto
-  fail_on: any              # or damage
+  fail_on: any              # or damage; by default, a delay fails only if `rules` has its limit
   start_timeout: 5m
   damage_after: 2m
   # only: [db]

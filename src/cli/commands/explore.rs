@@ -36,7 +36,7 @@ const AUTO: &str = "auto";
 pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
-  kitchen explore --check ./smoke --fail-on damage --concurrency=auto
+  kitchen explore --check ./smoke --fail-on any --concurrency=auto
   kitchen explore --write ./order --read ./list-orders     finds lost and doubled work
   kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
   kitchen explore --url http://localhost:8080/orders
@@ -81,10 +81,10 @@ pub struct Explore {
     /// Begin no experiment after TIME [default: 15m]
     #[arg(long, value_name = "TIME", value_parser = positive_duration)]
     budget: Option<Duration>,
-    /// Stop at the first confirmed finding
+    /// Stop at the first finding
     #[arg(short, long)]
     fail_fast: bool,
-    /// With `damage`, delays are listed and fail nothing [default: any]
+    /// With `any`, all delays fail the run, and with `damage` none [default: those of rules whose limit you have set]
     #[arg(long, value_enum, value_name = "SEVERITY", hide_possible_values = true)]
     fail_on: Option<FailOn>,
     /// Break only these members or services, separated by commas
@@ -93,7 +93,7 @@ pub struct Explore {
     /// Try the variations in another order [default: 1]
     #[arg(long, value_name = "N")]
     seed: Option<u32>,
-    /// Keep the last results, and run the remaining experiments
+    /// Run the remaining experiments, and those that passed on other code
     #[arg(long)]
     resume: bool,
     /// Run N copies side by side, or one for each processor without N; `=auto` follows the load
@@ -163,8 +163,10 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
     let _lock = lock_project()?;
     run::note_attempt(args.partition);
     let args = &read_separate_auto(args);
-    let (stack, tested) = open_stack(args)?;
+    let (mut stack, tested) = open_stack(args)?;
     let files = run::report_files(&pace, &stack.report, stack.root())?;
+    let reports = files.iter().map(|(_, path)| path.clone());
+    stack.own_files.extend(reports);
     let mut control = Control::default();
     control.approver =
         approval::without_asking(&stack.plan(Command::Test)?, &pace, approval::REPEATS)?;

@@ -7,7 +7,7 @@ use banquet_core::plan::and_more;
 
 pub const TITLES: [&str; 4] = ["rule", "service", "longest", "experiment"];
 pub const LEGEND: &str =
-    "These failures ended by themselves. With `--fail-on damage`, they fail nothing.";
+    "These failures ended by themselves. With `--fail-on any`, each fails the run.";
 
 pub struct Row<'a> {
     pub longest: &'a Delay,

@@ -197,6 +197,10 @@ pub fn headline(results: &Exploration) -> String {
     if results.experiments.is_empty() {
         return "No experiment ran".into();
     }
+    let mut trials = results.experiments.iter();
+    if results.findings.is_empty() && trials.all(|trial| trial.undecided.is_some()) {
+        return "No experiment has a result".into();
+    }
     let all = &results.findings;
     let delays = all
         .iter()

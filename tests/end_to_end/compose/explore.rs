@@ -152,7 +152,7 @@ test \"$($COMPOSE exec -T heir hostname -i)\" = \"$address\"
         .file("compose.yaml", &services)
         .script("swap", swap_addresses)
         .kitchen("explore --prepare ./swap --budget 1s")
-        .succeeds()
+        .exits(3)
         .prints("app: entrance; uses db")
         .prints("heir: entrance\n");
 }

@@ -313,9 +313,9 @@ fn old_release_without_the_check_gets_the_new_one_and_idle_variables_are_refused
     std::fs::remove_file(project.path().join("old/smoke")).unwrap();
     project
         .kitchen("explore --budget 1s")
-        .succeeds()
+        .exits(3)
         .prints("the release `old` has no ./smoke")
-        .prints("Weak pass");
+        .complains("no experiment has a result");
     project
         .kitchen("explore --upgrade-from TAG=1")
         .exits(3)

@@ -72,18 +72,23 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
         .succeeds()
         .prints("are not tested again")
         .prints_no("No experiment ran");
+    project
+        .env("FIXED", "0")
+        .kitchen("explore --resume --budget 1s")
+        .exits(3)
+        .prints("The code has changed (the kitchen file)");
 }
 
 #[test]
 #[ignore = "slow, needs sandbox"]
 fn copies_of_a_killed_exploration_are_listed_and_removed() {
     require("sandbox");
-    for removal in ["destroy", "gc --yes", "explore --budget 1s"] {
+    for (removal, code) in [("destroy", 0), ("gc --yes", 0), ("explore --budget 1s", 3)] {
         let project = fixture().env("FIXED", "1");
         let running = project.start("explore -c 2").until("[2/");
         running.signal("KILL").wait();
         project.kitchen("list").succeeds().prints("shop-host-x1");
-        project.kitchen(removal).succeeds();
+        project.kitchen(removal).exits(code);
         assert_eq!(processes(&project), 0, "{removal}");
         project.kitchen("list").succeeds().prints_no("shop-host-x1");
     }

@@ -80,6 +80,33 @@ fn workload_ignores_other_lines_and_gives_the_id_only_once() {
 }
 
 #[test]
+fn read_may_fail_in_its_pipe_until_there_is_a_line() {
+    let write = "(sleep 0.2 && echo id $KITCHEN_ID >>ids) &";
+    with_workload(&format!(
+        "write: '{write}', read: cat ids | grep id | cut -c 4-"
+    ))
+    .kitchen("test")
+    .succeeds()
+    .prints("the rules hold for");
+}
+
+#[test]
+fn client_that_prints_another_encoding_is_undecided() {
+    let lines = r"invoke 1 add k \374\nok 1\ninvoke 1 add k \366\nok 1\ninvoke 1 read k\nok 1 read k \374\n";
+    let config = "
+driver: dummy
+platforms: [{name: p}]
+suites: [{name: a}]
+multisuites: [{name: m, steps: [create a, {workload: {command: ./client}, check: set}]}]";
+    Project::new()
+        .file("kitchen.yml", config)
+        .script("client", &format!("#!/bin/sh\nprintf '{lines}'\n"))
+        .kitchen("test")
+        .exits(10)
+        .prints("has bytes that are not UTF-8");
+}
+
+#[test]
 fn workload_begins_no_write_after_its_time() {
     with_workload("write: ./add, read: cat ids, for: 100ms, count: 1000000")
         .kitchen("test")
@@ -113,6 +140,14 @@ fn commands_that_break_their_contract_are_not_taken_for_lost_work() {
     for (keys, message) in [
         ("write: 'true', read: cat ids", "no written id appears"),
         ("write: ./missing, read: cat ids", "`write` could not run"),
+        (
+            "write: ./add, read: exit 4 | cat",
+            "`read` fails: exit code 4",
+        ),
+        (
+            "write: 'false; echo $KITCHEN_ID >>ids', read: cat ids",
+            "`write` fails",
+        ),
         ("write: ./add, read: exit 4", "`read` fails: exit code 4"),
         (
             "write: ./add, read: 'printf \"no option -T\\nsee --help\\n\" >&2; exit 2'",
@@ -203,6 +238,55 @@ mod slow {
             .kitchen("test")
             .exits(10)
             .prints("after a held reply at message 3");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn reply_in_the_packet_that_closes_the_connection_is_cut() {
+        require("sandbox");
+        let project = with_steps(&["sweep: {COMMANDS, faults: [cut], servers: bank}"]);
+        // With MSG_MORE, the kernel keeps the reply until it sends the FIN.
+        let bank = project.read("app/bank").replace(
+            "print {$client} answer(split q{ }, $request);",
+            "send $client, answer(split q{ }, $request), 0x8000; last;",
+        );
+        assert!(bank.contains("0x8000"));
+        project
+            .file("app/bank", &bank)
+            .kitchen("test")
+            .exits(10)
+            .prints("after a cut connection at message 3");
+    }
+
+    #[test]
+    #[ignore = "slow, needs sandbox"]
+    fn loss_in_an_upgrade_fails_although_it_does_not_repeat() {
+        require("sandbox");
+        // Only the second cluster is unlucky. It is the first one that is upgraded.
+        let config = r#"
+driver: sandbox
+platforms: [{name: p}]
+suites:
+- name: app
+  provisioner:
+    name: shell
+    data_path: data
+    command: 'echo <%= ENV.fetch("VERSION", "2") %>; if grep -x 2 /tmp/kitchen/data/count; then : >/srv/ids; fi'
+multisuites:
+- name: shop
+  steps: [converge app, {step: run, command: 'echo >>starts; wc -l <starts >data/count'}]
+explore:
+  from: app
+  write: echo $KITCHEN_ID >>/srv/ids
+  read: cat /srv/ids
+  rules: {keeps: 1s, recovers: 3s}"#;
+        Project::new()
+            .file("kitchen.yml", config)
+            .file("data/count", "0")
+            .start("explore --upgrade-from VERSION=1")
+            .wait_while_it_prints()
+            .exits(10)
+            .prints_in_order(&["UNSAFE", "Finding (keeps)", "It did not repeat"]);
     }
 
     #[test]

@@ -51,15 +51,17 @@ fn stored_exploration_is_resumed_with_its_finding() {
     for project in stored_projects("explore") {
         let before = read_results(&project);
         let resumed = project.kitchen("explore --resume --budget 1s");
-        resumed.exits(10).prints("are not tested again");
+        resumed.exits(10).prints("Keeping 1 finding");
         let after = read_results(&project);
         for key in ["rule", "members", "message", "reproducer"] {
             assert!(!before["findings"][0][key].is_null(), "{key}");
             assert_eq!(after["findings"][0][key], before["findings"][0][key]);
         }
-        for (index, experiment) in before["experiments"].as_array().unwrap().iter().enumerate() {
-            assert_eq!(after["experiments"][index]["name"], experiment["name"]);
-        }
+        // These releases did not store which code had passed.
+        let shown_by = before["findings"][0]["shown_by"].as_object().unwrap();
+        let kept = after["experiments"].as_array().unwrap();
+        let is_shown = |trial: &Value| shown_by.contains_key(trial["name"].as_str().unwrap());
+        assert!(!kept.is_empty() && kept.iter().all(is_shown), "{kept:?}");
     }
 }
 

@@ -125,7 +125,7 @@ fn symptom_after_a_slow_check_gets_no_harsher_faults() {
 #[test]
 #[ignore = "slow"]
 fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
-    // Only `recreate` removes the file, and only the next start of app1 misses it.
+    // Each start of db removes the file, and only the next start of app1 misses it.
     let bug = (
         "name: app1,",
         "name: app1, start: 'test-on db /var/rows || service stop',",
@@ -134,13 +134,17 @@ fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
         "fail_fast: true, rules: {recovers: 3s, returns: 3s}",
         &[
             ("touch /data/rows", "touch /data/rows; touch /var/rows"),
+            ("test -e /data/rows || service stop", "rm /var/rows || true"),
             bug,
         ],
     );
     let results = sim.explore(|_| {});
     assert_eq!(results.findings[0].members, ["app1", "app2", "db"]);
     let path = &results.findings[0].reproducer;
-    assert!(path.ends_with("after-recreate-db.yml"), "{path}");
+    assert!(
+        path.ends_with("-db.yml") && path.contains("-after-"),
+        "{path}"
+    );
     sim.kitchen(&format!("test --file {path}")).exits(10);
 }
 
@@ -174,7 +178,7 @@ fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
 #[test]
 fn check_that_rarely_fails_by_itself_causes_no_finding() {
     let flaky = ("service proxies 2", "lose-every 50; service proxies 2");
-    let results = project("only: app1, budget: 3m", &[flaky]).explore(|_| {});
+    let results = project("only: app1, budget: 3m, fail_on: any", &[flaky]).explore(|_| {});
     assert!(results.findings.is_empty() && !results.unconfirmed.is_empty());
 }
 

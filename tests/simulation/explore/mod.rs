@@ -4,6 +4,7 @@ mod findings;
 mod resume;
 mod rules;
 mod search;
+mod work;
 
 use banquet_core::explore::{Exploration, Finding};
 use banquet_core::run::Cause;

@@ -5,12 +5,13 @@ use std::time::Duration;
 use banquet_core::run::Cause;
 
 use super::{NO_RESTART, OLD_ADDRESS, SLOW_START, describe, names, project, project_with_backends};
+use crate::harness::Simulation;
 
 #[test]
 fn allowed_delay_cannot_be_resumed_as_a_failure() {
-    let mut sim = project("only: db, budget: 1m, fail_on: damage", &[SLOW_START]);
+    let mut sim = project("only: db, budget: 1m", &[SLOW_START]);
     assert_eq!(sim.explore(|_| {}).cause(), None);
-    sim.edit("budget: 1m, fail_on: damage", "budget: 1s");
+    sim.edit("budget: 1m", "budget: 1s, fail_on: any");
     let refusal = sim.try_explore(|options| options.resume = true);
     assert!(refusal.unwrap_err().message.contains("--fail-on damage"));
 }
@@ -80,4 +81,34 @@ fn resumed_finding_fails_again_when_it_is_no_longer_accepted() {
             .cause(),
         Some(Cause::Verify)
     );
+}
+
+#[test]
+fn passes_count_only_for_the_same_code() {
+    let changes: [fn(&mut Simulation); 3] = [
+        |sim| _ = sim.file("app/server", "new"),
+        |sim| _ = sim.file("app/migration", ""),
+        |sim| _ = sim.edit("proxies 2 app1 app2", "proxies 2 app2 app1"),
+    ];
+    for change in changes {
+        let mut sim = project("only: db, budget: 20s", &[]);
+        let first = sim.file("app/server", "old").explore(|_| {});
+        sim.edit("budget: 20s", "budget: 1s");
+        let same = sim.explore(|options| options.resume = true);
+        assert_eq!((same.cause(), names(&same)), (None, names(&first)));
+
+        change(&mut sim);
+        let other = sim.explore(|options| options.resume = true);
+        assert_eq!(other.cause(), Some(Cause::Config));
+        assert!(other.not_covered.not_run.contains(&"kill db".into()));
+    }
+}
+
+#[test]
+fn resumed_run_finds_a_bug_that_is_newer_than_the_passes() {
+    let mut sim = project("only: db, budget: 30s, fail_fast: true", &[]);
+    assert!(names(&sim.explore(|_| {})).contains(&"stop db"));
+    sim.edit(NO_RESTART.0, NO_RESTART.1);
+    let results = sim.explore(|options| options.resume = true);
+    assert_eq!(describe(&results.findings), ["recovers stop db"]);
 }

@@ -15,16 +15,16 @@ fn proxy_that_tries_one_replica_does_not_fail_over() {
 
 #[test]
 fn forced_stop_is_reduced_to_a_plain_one() {
-    assert_found(IGNORES_TERM, "db", "stops stop db");
+    assert_found(IGNORES_TERM, "db, fail_on: any", "stops stop db");
 }
 
 #[test]
 #[ignore = "slow"]
 fn hang_counts_only_behind_the_entrance() {
     let hang = ("curl lb,", "curl lb || sleep 99,");
-    let results = project("fail_fast: true", &[hang]).explore(|_| {});
+    let results = project("fail_fast: true, fail_on: any", &[hang]).explore(|_| {});
     assert_eq!(describe(&results.findings), ["answers stop app1 app2"]);
-    let results = project("only: lb, budget: 3m", &[hang]).explore(|_| {});
+    let results = project("only: lb, budget: 3m, fail_on: any", &[hang]).explore(|_| {});
     assert!(names(&results).contains(&"pause lb"));
     assert_eq!(describe(&results.findings), ["answers cut app1 app2 lb"]);
 }
@@ -40,17 +40,32 @@ fn replica_that_stays_down_is_found_although_the_check_passes() {
 
 #[test]
 fn slow_recovery_is_a_delay_with_its_time() {
-    let results = project("only: db, budget: 1m", &[SLOW_START]).explore(|_| {});
-    assert_eq!(describe(&results.findings), ["recovers stop db"]);
-    assert_eq!(results.findings[0].severity(), Severity::Delay);
-
-    let mut sim = project("only: db, budget: 1m, fail_on: damage", &[SLOW_START]);
+    let mut sim = project("only: db, budget: 1m", &[SLOW_START]);
     let results = sim.explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
     assert!((39.0..42.0).contains(&results.delays[0].seconds));
     // No confirmation has needed new machines.
     assert_eq!(sim.calls(&["create"]).len(), 5);
     assert!(sim.report(Format::Terminal).contains("Delays"));
+}
+
+#[test]
+fn delay_fails_only_on_request_or_beyond_a_limit_of_the_user() {
+    for (settings, fails) in [
+        ("fail_on: any", true),
+        ("rules: {recovers: 30s}", true),
+        ("rules: {recovers: 30s}, fail_on: damage", false),
+        ("rules: {answers: 5s}", false),
+    ] {
+        let mut sim = project(&format!("only: db, budget: 1m, {settings}"), &[SLOW_START]);
+        let results = sim.explore(|options| options.gate = true);
+        assert!(!results.delays.is_empty(), "{settings}");
+        assert_eq!(results.cause().is_some(), fails, "{settings}");
+        if fails {
+            assert_eq!(describe(&results.findings), ["recovers stop db"]);
+            assert_eq!(results.findings[0].severity(), Severity::Delay);
+        }
+    }
 }
 
 #[test]
@@ -89,7 +104,7 @@ fn hang_is_measured_once_and_a_polling_check_does_not_hang() {
 #[test]
 fn rules_can_be_switched_off() {
     let results = project(
-        "budget: 1m, rules: {stops: false, fails_over: false}",
+        "budget: 1m, fail_on: any, rules: {stops: false, fails_over: false}",
         &[IGNORES_TERM, NO_FAILOVER],
     )
     .explore(|_| {});

@@ -14,9 +14,12 @@ fn sound_cluster_has_a_map_and_single_points_of_failure() {
     let results = sim.explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
     assert_eq!(results.single_points_of_failure, ["db", "lb"]);
+    // Only a replacement has needed new machines.
+    let trials = results.experiments.iter();
+    let starts = 1 + trials.filter(|trial| trial.fault == "recreate").count();
     assert_eq!(
         (sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len()),
-        (5, 5)
+        (5 * starts, 5 * starts)
     );
     assert_snapshot!(sim.report(Format::Terminal));
 }
@@ -100,6 +103,41 @@ fn service_without_a_fault_is_a_weak_pass() {
     );
     let chosen = project("budget: 12s, only: db", &[]).explore(|_| {});
     assert!(chosen.warnings.is_empty());
+}
+
+#[test]
+fn run_without_any_result_is_no_pass() {
+    for (settings, reason) in [
+        ("budget: 1s", "the budget ended before the first one"),
+        ("only: client", "there is none to run"),
+    ] {
+        let mut sim = project(settings, &[]);
+        let error = sim.explore(|_| {}).error.unwrap();
+        assert_eq!(error.cause, Cause::Config);
+        assert_eq!(
+            error.message,
+            format!("no experiment has a result: {reason}")
+        );
+        sim.assert_reports(Format::Junit, reason);
+    }
+}
+
+#[test]
+fn experiment_after_a_replacement_has_the_whole_setup() {
+    // The check does not miss this file, but the next start of app1 would.
+    let changes = [
+        ("touch /data/rows", "touch /data/rows; touch /var/rows"),
+        (
+            "name: app1,",
+            "name: app1, start: 'test-on db /var/rows || service stop',",
+        ),
+    ];
+    let results = project("only: [db, app1], budget: 4m", &changes).explore(|_| {});
+    let mut later = names(&results)
+        .into_iter()
+        .skip_while(|name| *name != "recreate db");
+    assert!(later.any(|name| name.starts_with("kill app1")));
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
 }
 
 #[test]

@@ -14,6 +14,8 @@
 //! | `service proxies TRIES SUITES` | the same for several in turn, whose names it looks up each time |
 //! | `service gives-up SECONDS SUITES` | stops the service once these members have all been off for so long |
 //! | `test-on SUITE FILE` | whether another member has the file |
+//! | `add-on SUITE WORD`, `list-on SUITE` | lets the service of a member append to its `/data/notes`, or print them |
+//! | `move FROM TO` | appends the lines of a file to another one, and removes it |
 //! | `later SECONDS COMMAND` | runs the command in the background |
 //! | `crash CODE`, `vanish` | ends the machine's main process; removes the machine as a cleanup job would |
 //! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
@@ -217,6 +219,20 @@ impl Shell {
             ["test-on", suite, path] => {
                 let other = Self::new(&self.machines, &format!("{suite}-host"));
                 require(other.read_file(path).is_some())?;
+            }
+            ["add-on", suite, word] => {
+                self.request_service(suite).await?;
+                let other = Self::new(&self.machines, &format!("{suite}-host"));
+                other.append("/data/notes", &format!("{word}\n"));
+            }
+            ["list-on", suite] => {
+                self.request_service(suite).await?;
+                let other = Self::new(&self.machines, &format!("{suite}-host"));
+                return Ok(other.read_file("/data/notes").unwrap_or_default());
+            }
+            ["move", from, to] => {
+                let text = self.with_machine(|machine| machine.files.remove(from));
+                self.append(to, &text.unwrap_or_default());
             }
             ["fail-once"] => {
                 require(self.with_machine(|it| std::mem::replace(&mut it.has_failed, true)))?;

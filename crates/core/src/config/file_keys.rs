@@ -131,13 +131,13 @@ const EXPLORE: &[Key] = keys! {
     check_timeout: DURATION, default "60s";
     /// Time in which the check may fail on new machines.
     start_timeout: DURATION, default "5m, or ten times the limit of `recovers` if that is less";
-    /// With `damage`, delays are listed, and fail nothing.
-    fail_on: Either(&[Word("any"), Word("damage")]), default "any";
+    /// With `any`, all delays fail the run, and with `damage` none.
+    fail_on: Either(&[Word("any"), Word("damage")]), default "damage, and the delays of each rule whose limit is set";
     /// A failure that lasts for this time is damage, and not a delay.
     damage_after: DURATION, default "2m, or less if a rule has a lower limit than its default";
     /// No experiment begins after this time.
     budget: DURATION, default "15m";
-    /// Whether the first confirmed finding ends the exploration.
+    /// Whether the first finding ends the exploration.
     fail_fast: Flag, default "false";
     /// The members and services that get faults.
     only: NAMES, default "all";

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::experiments::experiment::Effect;
+use super::findings::unrepeated;
 use super::results::{Exploration, Service, Severity, Trial};
 use super::rules::FAILS_OVER;
 use super::scenarios;
@@ -99,6 +100,10 @@ impl Exploration {
 }
 
 pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
+    // If the commands are not usable, what they have shown means nothing.
+    if results.error.as_ref().map(|error| error.cause) != Some(Cause::Config) {
+        unrepeated::file_waiting(results, stack);
+    }
     classify_members(results);
     conclusion::draw_answers(results);
     if results.error.is_none() && results.findings.is_empty() {
@@ -113,8 +118,47 @@ pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
                 finding.reproduce_command("kitchen")
             )))
         });
+        results.error = results
+            .error
+            .take()
+            .or_else(|| find_lack_of_results(results));
     }
     results.warnings = find_weakness(results, stack).into_iter().collect();
+}
+
+/// A run that has tested nothing is no pass.
+fn find_lack_of_results(results: &Exploration) -> Option<Failure> {
+    let trials = &results.experiments;
+    if trials.iter().any(|trial| trial.undecided.is_none()) {
+        return conclusion::find_lack_of_changes(results);
+    }
+    let gaps = &results.not_covered;
+    let undecided = trials
+        .iter()
+        .find_map(|trial| Some((&trial.name, trial.undecided.as_ref()?)));
+    let (reason, hint) = if let Some((name, doubt)) = undecided {
+        (
+            format!("`{name}` has none because {doubt}"),
+            "\"Not covered\" has the reason for each experiment.",
+        )
+    } else if !gaps.not_run.is_empty() {
+        (
+            "the budget ended before the first one".into(),
+            "Raise `--budget`. It includes the first start of the cluster.",
+        )
+    } else if let Some((name, obstacle)) = gaps.unsupported.first_key_value() {
+        (
+            format!("`{name}` is not possible: {obstacle}"),
+            "\"Not covered\" has the reason for each fault.",
+        )
+    } else {
+        (
+            "there is none to run".into(),
+            "Finished jobs and the member of `--from` get no faults. Choose more with `--only`, or fewer parts with `--partition`.",
+        )
+    };
+    let message = format!("no experiment has a result: {reason}");
+    Some(Failure::new(Cause::Config, message).hint(hint))
 }
 
 fn classify_members(results: &mut Exploration) {
@@ -183,16 +227,6 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
         return None;
     } else if let Some(weakness) = conclusion::find_weakness(results) {
         return Some(weakness);
-    } else if results
-        .experiments
-        .iter()
-        .all(|trial| trial.undecided.is_some())
-    {
-        (
-            WarningCode::FaultNotTried,
-            "no experiment has a result",
-            "Raise `--budget`, or see what was not covered.",
-        )
     } else if stack.check.is_none() {
         (
             WarningCode::CheckNeverFailed,

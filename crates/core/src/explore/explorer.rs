@@ -260,6 +260,12 @@ impl<'a> Explorer<'a> {
                 .add_symptom(experiment, symptom, &seen, &lab.history.borrow())?;
         }
         lab.history.borrow_mut().push(experiment.clone());
+        // Later experiments would lack what these commands have written outside of volumes.
+        if self.shared.stack.has_setup_commands()
+            && lines.iter().any(|line| line.step.replaces_machines())
+        {
+            lab.condition.set(Condition::Broken);
+        }
         Ok(())
     }
 

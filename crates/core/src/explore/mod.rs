@@ -7,6 +7,7 @@
 //! the explorer.
 
 mod baseline;
+mod code;
 mod copies;
 mod coverage;
 mod experiments;

@@ -18,14 +18,14 @@ pub struct Exploration {
     pub run: String,
     pub cluster: String,
     pub seconds: f64,
-    /// Those that fail the run: confirmed, and not accepted. Damage comes first.
+    /// Those that fail the run: not accepted, and confirmed unless they have damaged work. Damage comes first.
     pub findings: Vec<Finding>,
     pub accepted: Vec<Finding>,
     pub unconfirmed: Vec<Finding>,
     /// Each failure that ended by itself, also if it is a finding.
     #[serde(default)]
     pub delays: Vec<Delay>,
-    /// Whether only damage fails it. Its delays are then not confirmed.
+    /// Whether it has `fail_on: damage`. In release b765bae6, only this says that its delays were allowed.
     #[serde(default)]
     pub(super) allows_delays: bool,
     /// The number of copies that took part.
@@ -74,7 +74,7 @@ pub struct Finding {
     /// Further measurements, as text. It can be empty.
     pub hint: String,
     pub logs: Vec<String>,
-    /// The item of `accept` that matches it.
+    /// The item of `accept` that matches it, or several with commas between them.
     pub accept: String,
     /// The experiments that showed it, with their faults.
     pub shown_by: BTreeMap<String, String>,
@@ -127,6 +127,9 @@ pub struct Delay {
     /// Whether the kitchen has stopped waiting after that time.
     pub is_lower_bound: bool,
     pub message: String,
+    /// Whether the settings let it pass. It is then not confirmed.
+    #[serde(default)]
+    pub(super) is_allowed: bool,
 }
 
 /// One experiment that has run. Times are seconds.
@@ -340,6 +343,11 @@ impl NotCovered {
 }
 
 impl Finding {
+    /// Whether `read` has shown work that is lost, doubled or half done. That fails the run even if it does not repeat.
+    pub(super) fn has_damaged_work(&self) -> bool {
+        !self.work.is_empty()
+    }
+
     /// The shell command that runs the reproducer from the root of the project.
     pub fn reproduce_command(&self, program: &str) -> String {
         format!(

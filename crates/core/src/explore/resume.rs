@@ -2,56 +2,120 @@
 
 use std::time::Duration;
 
+use super::code::CodeVersion;
+use super::findings::unrepeated;
 use super::hash::hash;
 use super::lab::template::LAST_FILE;
-use super::results::{Exploration, Finding, Severity};
+use super::results::{Exploration, Finding, NotCovered, Severity};
 use super::rules::are_related;
 use super::shared::Options;
 use super::stack::Stack;
 use crate::event::{Cause, Failure};
+use crate::plan::and_more;
 use crate::state::Format;
+use crate::verdict::text::count_of;
 
-pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Exploration, Failure> {
-    let cluster = stack.cluster.name.clone();
+/// What an exploration begins with.
+pub(super) struct Start {
+    pub results: Exploration,
+    pub code: Option<CodeVersion>,
+    /// Tells the user what `--resume` has kept.
+    pub note: Option<String>,
+}
+
+pub(super) fn prepare_start(stack: &Stack, options: &Options) -> Result<Start, Failure> {
     let described = describe_settings(stack, options.part);
     let settings = format!("{:08x}", hash(&stack.session.secrets().mask(&described)));
-    let allows_delays = stack.settings.least_severity() == Severity::Damage;
+    let mut code = CodeVersion::read(stack, options.id.as_str());
     let mut results = Exploration::default();
+    let mut note = None;
     if options.resume {
-        let refuse = |message: String| {
-            Failure::new(Cause::Config, message).hint("`--resume` continues only the last exploration, with the same settings. Leave it out to begin a new one.")
-        };
-        results = match Exploration::read(&stack.root().join(LAST_FILE)) {
-            Ok(Some(last)) if last.settings == settings => last,
-            Ok(Some(_)) => {
-                return Err(refuse(
-                    "the last exploration had another cluster, `--prepare`, check, `--write`, `--read`, old release, `--partition` or other rules".into(),
-                ));
-            }
-            Ok(None) => return Err(refuse("there is no exploration to resume".into())),
-            Err(error) => return Err(refuse(format!("read {LAST_FILE}: {error}"))),
-        };
-        // The budget could end before these delays are confirmed, and the run would pass.
-        if results.allows_delays && !allows_delays && !results.delays.is_empty() {
-            return Err(refuse(
-                "the last exploration let its delays pass, so it needs `--fail-on damage`".into(),
-            ));
+        results = read_last(stack, &settings)?;
+        unrepeated::file_waiting(&mut results, stack);
+        apply_settings(&mut results, stack);
+        let change = describe_change(code.as_mut(), CodeVersion::load(stack, &results.run));
+        if change.is_some() {
+            forget_passes(&mut results);
         }
-        prepare_resumption(&mut results, stack);
+        refuse_allowed_delays(&results, stack)?;
+        forget_unsettled(&mut results, stack);
+        note = Some(describe_resumption(&results, change));
     } else {
         // This exploration would replace the file.
         Format::EXPLORATION.check_file(&stack.root().join(LAST_FILE))?;
     }
-    Ok(Exploration {
+    let results = Exploration {
         format: Format::EXPLORATION.version,
         run: options.id.to_string(),
-        cluster,
+        cluster: stack.cluster.name.clone(),
         settings,
         error: None,
         copies: 1,
-        allows_delays,
+        allows_delays: stack.settings.fail_on == Some(Severity::Damage),
         ..results
+    };
+    Ok(Start {
+        results,
+        code,
+        note,
     })
+}
+
+fn refuse(message: impl Into<String>) -> Failure {
+    Failure::new(Cause::Config, message).hint("`--resume` continues only the last exploration, with the same settings. Leave it out to begin a new one.")
+}
+
+fn read_last(stack: &Stack, settings: &str) -> Result<Exploration, Failure> {
+    match Exploration::read(&stack.root().join(LAST_FILE)) {
+        Ok(Some(last)) if last.settings == settings => Ok(last),
+        Ok(Some(_)) => Err(refuse(
+            "the last exploration had another cluster, `--prepare`, check, `--write`, `--read`, old release, `--partition` or other rules",
+        )),
+        Ok(None) => Err(refuse("there is no exploration to resume")),
+        Err(error) => Err(refuse(format!("read {LAST_FILE}: {error}"))),
+    }
+}
+
+/// The budget could end before these delays are confirmed, and the run would pass.
+fn refuse_allowed_delays(last: &Exploration, stack: &Stack) -> Result<(), Failure> {
+    let mut delays = last.delays.iter();
+    let fails_now = delays.any(|delay| {
+        (delay.is_allowed || last.allows_delays)
+            && stack.settings.fails_on(&delay.rule, Severity::Delay)
+    });
+    if fails_now {
+        return Err(refuse(
+            "the last exploration let its delays pass, so it needs `--fail-on damage`",
+        ));
+    }
+    Ok(())
+}
+
+/// Returns `None` if the code is the same.
+fn describe_change(now: Option<&mut CodeVersion>, last: Option<CodeVersion>) -> Option<String> {
+    let Some((now, last)) = now.zip(last) else {
+        return Some("The code of the last run is not known".into());
+    };
+    let changed = now.follow(last);
+    let first = changed.first()?;
+    let more = and_more(changed.len() - 1);
+    Some(format!("The code has changed ({first}{more})"))
+}
+
+fn describe_resumption(kept: &Exploration, change: Option<String>) -> String {
+    let findings = count_of(kept.findings.len(), "finding");
+    match change {
+        None => format!(
+            "Resuming with {} and {findings} of the last run. They are not tested again.",
+            count_of(kept.experiments.len(), "experiment"),
+        ),
+        Some(change) if kept.findings.is_empty() => {
+            format!("{change}, so all experiments run again.")
+        }
+        Some(change) => format!(
+            "{change}, so the experiments that had passed run again. Keeping {findings} of the last run; to test a fix, run the reproducer, or leave out `--resume`."
+        ),
+    }
 }
 
 /// The settings that `--resume` must not change. Stored results have the hash of this text, so it is a format.
@@ -95,33 +159,51 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
     )
 }
 
-/// Forgets the experiments that must run again, and applies today's `accept` and `fail_on`.
-fn prepare_resumption(results: &mut Exploration, stack: &Stack) {
-    let least = stack.settings.least_severity();
+/// Applies today's `accept` and `fail_on`.
+fn apply_settings(results: &mut Exploration, stack: &Stack) {
     let reopened = results
         .accepted
         .extract_if(.., |finding| !stack.accepts(finding));
     results
         .findings
-        .extend(reopened.filter(|finding| finding.confirmed));
+        .extend(reopened.filter(|finding| finding.confirmed || finding.has_damaged_work()));
     let accepted = results
         .findings
         .extract_if(.., |finding| stack.accepts(finding));
     results.accepted.extend(accepted);
     results
         .findings
-        .retain(|finding| finding.severity() >= least);
+        .retain(|finding| stack.settings.fails_on(&finding.rule, finding.severity()));
     results.unconfirmed.clear();
+}
+
+/// Keeps only what fails the run, because nothing else is known to hold for other code.
+fn forget_passes(results: &mut Exploration) {
+    let findings = &results.findings;
+    let fails = |name: &String| {
+        let mut all = findings.iter();
+        all.any(|finding| finding.shown_by.contains_key(name))
+    };
+    results.experiments.retain(|trial| fails(&trial.name));
+    results.delays.retain(|delay| fails(&delay.experiment));
+    results.accepted.clear();
+    results.request.clear();
+    results.not_covered = NotCovered::default();
+}
+
+/// Forgets the experiments that have no result, or whose broken rule has no finding.
+fn forget_unsettled(results: &mut Exploration, stack: &Stack) {
     results.experiments.retain_mut(|trial| {
         trial.subject = None;
         let is_settled = |rule: &String| {
             let shows = |finding: &Finding| {
                 are_related(&finding.rule, rule) && finding.shown_by.contains_key(&trial.name)
             };
-            let mut delays = results.delays.iter();
-            let is_allowed = least == Severity::Damage
-                && delays
-                    .any(|delay| delay.experiment == trial.name && are_related(&delay.rule, rule));
+            let is_allowed = results.delays.iter().any(|delay| {
+                delay.experiment == trial.name
+                    && are_related(&delay.rule, rule)
+                    && !stack.settings.fails_on(&delay.rule, Severity::Delay)
+            });
             is_allowed || results.findings.iter().chain(&results.accepted).any(shows)
         };
         trial.undecided.is_none() && trial.broken.iter().all(is_settled)

@@ -11,12 +11,11 @@ use super::explorer::Explorer;
 use super::lab::copy::{COPY_SUFFIX, Condition, Lab};
 use super::lab::record::Record;
 use super::results::Exploration;
-use super::resume::initial_results;
+use super::resume::prepare_start;
 use super::shared::{Options, Shared, Update};
 use super::stack::Stack;
 use super::upgrade;
 use crate::event::{Cause, Failure};
-use crate::verdict::text::count_of;
 
 /// Explores `stack`, and removes its machines. The results are masked.
 ///
@@ -27,12 +26,15 @@ pub async fn explore(
     options: &Options,
     report: &dyn Fn(Update<'_>),
 ) -> Result<Exploration, Failure> {
+    let start = prepare_start(stack, options)?;
     let shared = Shared {
         stack,
         options,
         report,
         started: Instant::now(),
-        results: initial_results(stack, options)?.into(),
+        results: start.results.into(),
+        code: start.code.into(),
+        is_code_stored: false.into(),
         record: Record::begin(stack, &options.id, &options.records, options.part)?.into(),
         ending: options.stop.soon.child_token(),
         has_private_ports: false.into(),
@@ -44,13 +46,8 @@ pub async fn explore(
         "Starting {}. The budget is {budget}.",
         stack.cluster.name
     )));
-    if options.resume {
-        let kept = shared.results.borrow();
-        shared.note(format!(
-            "Resuming with {} and {} of the last run. They are not tested again, even if you have changed the code.",
-            count_of(kept.experiments.len(), "experiment"),
-            count_of(kept.findings.len(), "finding"),
-        ));
+    if let Some(note) = start.note {
+        shared.note(note);
     }
     let copies = Copies::new(&shared);
     let labs: Vec<Lab<'_>> = (0..copies.limit())
@@ -126,6 +123,10 @@ fn finish(shared: &Shared<'_>, error: Option<Failure>) -> Exploration {
         results.error = Some(Failure::new(Cause::Verify, message));
     }
     shared.results.replace(results);
+    if let Some(code) = shared.code.borrow_mut().as_mut() {
+        code.add_outputs(shared.stack);
+        shared.is_code_stored.set(false);
+    }
     let stored = shared.store();
     let mut results = shared.results.take();
     let stored = stored.and_then(|()| {

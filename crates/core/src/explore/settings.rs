@@ -43,7 +43,7 @@ pub struct Settings {
     pub only: Vec<String>,
     pub seed: Option<u32>,
     pub concurrency: Option<Concurrency>,
-    /// The least severity that fails the run.
+    /// The least severity that fails the run. By default, a delay does only if its rule has a written limit.
     pub fail_on: Option<Severity>,
     start_timeout: Option<Duration>,
     damage_after: Option<Duration>,
@@ -160,8 +160,15 @@ impl Settings {
         self.concurrency.unwrap_or(Concurrency::Fixed(1))
     }
 
-    pub(super) fn least_severity(&self) -> Severity {
-        self.fail_on.unwrap_or(Severity::Delay)
+    /// Whether a breach of the rule with this word fails the run.
+    pub(super) fn fails_on(&self, rule: &str, severity: Severity) -> bool {
+        match self.fail_on {
+            Some(least) => severity >= least,
+            None => {
+                severity == Severity::Damage
+                    || rules::find(rule).is_some_and(|rule| self.has_limit(rule))
+            }
+        }
     }
 
     pub(super) fn budget(&self) -> Duration {

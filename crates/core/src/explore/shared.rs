@@ -7,6 +7,7 @@ use banquet_sdk::names::RunId;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::code::CodeVersion;
 use super::lab::record::Record;
 use super::lab::template::LAST_FILE;
 use super::results::{Exploration, Finding, ServiceMap, Trial};
@@ -54,6 +55,9 @@ pub(super) struct Shared<'a> {
     pub stack: &'a Stack,
     pub options: &'a Options,
     pub results: RefCell<Exploration>,
+    /// The code that the results are about, if it is known.
+    pub code: RefCell<Option<CodeVersion>>,
+    pub is_code_stored: Cell<bool>,
     pub record: RefCell<Record>,
     pub report: &'a dyn Fn(Update<'_>),
     pub started: Instant,
@@ -106,9 +110,13 @@ impl Shared<'_> {
         self.record.borrow().store_results(&json)?;
         // A mistyped command must not replace the results that `--resume` needs.
         if results.map.services.is_empty() {
-            Ok(())
-        } else {
-            self.stack.template.write(LAST_FILE, &json)
+            return Ok(());
         }
+        if let Some(code) = &*self.code.borrow()
+            && !self.is_code_stored.replace(true)
+        {
+            code.store(self.stack)?;
+        }
+        self.stack.template.write(LAST_FILE, &json)
     }
 }

@@ -1,11 +1,13 @@
 //! The cluster that is explored, and its check.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::releases::WORKING_TREE;
 use banquet_sdk_tools::Gather;
-use banquet_sdk_tools::compose::{Outline, Project, ProjectRelease, read_outline};
+use banquet_sdk_tools::compose::{
+    Outline, Project, ProjectRelease, hash_known_inputs, read_outline,
+};
 use banquet_sdk_tools::os::ports::is_privileged;
 use banquet_sdk_tools::{os, tool};
 use serde::Deserialize;
@@ -18,7 +20,7 @@ use super::settings::{Concurrency, Settings};
 use super::upgrade::old_release::OldRelease;
 use crate::config::{self, Problem, Problems, Report};
 use crate::matrix::steps::names::stem;
-use crate::matrix::{Cluster, Instance};
+use crate::matrix::{Action, Cluster, Instance, Step};
 use crate::plan::{self, Command, Plan};
 use crate::{Session, SessionOptions};
 
@@ -41,6 +43,8 @@ pub struct Stack {
     /// For an upgrade: the same cluster at that release.
     old: Option<Box<Self>>,
     pub report: Report,
+    /// The kitchen files and reports. A change of these is no change of the code for `--resume`.
+    pub own_files: Vec<PathBuf>,
 }
 
 impl Stack {
@@ -82,7 +86,12 @@ impl Stack {
         let mut stack = Self::from_template(&template, None, chosen, settings)?;
         stack.old = old;
         if let Some(project) = project {
-            stack.report = project.configuration().report.clone();
+            let configuration = project.configuration();
+            stack.report = configuration.report.clone();
+            let sources = configuration.raw.iter();
+            stack.own_files = sources
+                .map(|(source, _)| source.path.to_path_buf())
+                .collect();
         }
         stack.old().check_names()?;
         Ok(stack)
@@ -109,6 +118,7 @@ impl Stack {
         let mut stack = Self {
             outline: outline_of(&cluster, &session.project().root).unwrap_or_default(),
             report: session.configuration().report.clone(),
+            own_files: Vec::new(),
             check: None,
             strict_check: None,
             work: None,
@@ -347,6 +357,25 @@ impl Stack {
         })
     }
 
+    /// Whether `new` belongs to the `known` finding. An accepted one must not take another bug.
+    pub(super) fn may_merge(&self, known: &Finding, new: &Finding) -> bool {
+        known.explains(new) && (!self.accepts(known) || self.accepts(new) || known.covers(new))
+    }
+
+    /// Whether the setup has commands that `recreate` does not repeat.
+    pub(super) fn has_setup_commands(&self) -> bool {
+        let is_command =
+            |step: &Step| matches!(step.action, Action::Exec { .. } | Action::Run { .. });
+        let mut setup = self.cluster.steps[..self.template.inherited].iter();
+        self.settings.prepare.is_some() || setup.any(|node| node.has(&is_command))
+    }
+
+    /// A digest of the files and variables of its Compose project, if it has one.
+    pub(super) fn hash_compose_inputs(&self) -> Option<String> {
+        let (_, project) = find_compose_project(&self.cluster)?;
+        Some(hash_known_inputs(&project, self.root()))
+    }
+
     /// The plan of `command` for the user's own steps.
     ///
     /// # Errors
@@ -390,10 +419,16 @@ fn without_generated_places(mut error: config::Error) -> config::Error {
     error
 }
 
-fn outline_of(cluster: &Cluster, root: &Path) -> Option<Outline> {
+/// Also returns one of its services.
+fn find_compose_project(cluster: &Cluster) -> Option<(&Instance, Project)> {
     let service = cluster.members.iter().find(|it| it.is_compose_service())?;
     let project =
         Project::deserialize(&service.driver.section.values["projects"][&cluster.platform]).ok()?;
+    Some((service, project))
+}
+
+fn outline_of(cluster: &Cluster, root: &Path) -> Option<Outline> {
+    let (service, project) = find_compose_project(cluster)?;
     let words = cluster.first_release();
     let releases = service.list_releases().iter();
     let mut releases = releases.filter_map(|entry| ProjectRelease::deserialize(entry).ok());

@@ -110,26 +110,39 @@ fn hash_inputs(
     root: &Path,
     variable: &dyn Fn(&str) -> Option<String>,
 ) -> Option<String> {
-    let Inputs {
-        contents,
-        variable_names: names,
-        is_complete,
-    } = find_inputs(project, root, variable);
-    if !is_complete {
-        return None;
-    }
+    let inputs = find_inputs(project, root, variable);
+    inputs
+        .is_complete
+        .then(|| hash_found(project, root, &inputs, variable))
+}
+
+/// A digest of the files and variables that Compose is known to read for `project`.
+pub fn hash_known_inputs(project: &Project, root: &Path) -> String {
+    let variable = |name: &str| std::env::var(name).ok();
+    let inputs = find_inputs(project, root, &variable);
+    hash_found(project, root, &inputs, &variable)
+}
+
+fn hash_found(
+    project: &Project,
+    root: &Path,
+    inputs: &Inputs,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> String {
+    let names = &inputs.variable_names;
     let variables: Vec<_> = names.iter().map(|name| (name, variable(name))).collect();
-    let contents: Vec<_> = contents
+    let contents: Vec<_> = inputs
+        .contents
         .iter()
         .map(|(file, text)| (file.to_string_lossy(), text))
         .collect();
-    Some(hash(&(
+    hash(&(
         env!("CARGO_PKG_VERSION"),
         project,
         root.to_string_lossy(),
         contents,
         variables,
-    )))
+    ))
 }
 
 fn hash(value: &impl Serialize) -> String {

@@ -14,7 +14,7 @@ mod project;
 mod release;
 mod storage;
 
-pub use cache::{read_outline, unused_variables};
+pub use cache::{hash_known_inputs, read_outline, unused_variables};
 pub use copy::CopyOptions;
 pub use discovery::read_env_file;
 pub use host_access::has_engine_socket;

@@ -95,6 +95,14 @@ impl CodeReader {
         code
     }
 
+    /// All code of `release`. For the working tree, that is its whole repository.
+    pub fn list_tree(&self, release: &Release) -> Code {
+        if release.root == self.root {
+            return self.list(release, &self.scope);
+        }
+        self.list(release, &Mapping::new(release, &self.root).working_top)
+    }
+
     /// The paths in which the code of two releases differs, relative to the top of the project's tree.
     pub fn list_differences(&self, first: &Release, second: &Release) -> Vec<String> {
         if first.root == second.root {

@@ -77,7 +77,6 @@ fn render(project: &Project, outline: &Outline) -> String {
         let _ = writeln!(text, "  profiles: {}", list(&project.profiles));
     }
     text += "  shared: []  # tests write to copies of your data; list the exceptions here\n";
-    text += "\nexplore:\n  fail_on: damage  # `kitchen explore` lists delays, and fails only for what lasts\n";
     let mut services = Vec::from_iter(
         outline
             .services

@@ -140,6 +140,14 @@ pub(in crate::explore) struct Dialect<'a> {
 }
 
 impl Step {
+    pub fn replaces_machines(&self) -> bool {
+        match self {
+            Self::Recreate(_) => true,
+            Self::UnderTraffic(steps) => steps.iter().any(Self::replaces_machines),
+            _ => false,
+        }
+    }
+
     /// Returns `None` if the cluster has no use for it.
     pub fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
         Some(match self {

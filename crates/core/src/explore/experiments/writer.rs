@@ -337,6 +337,11 @@ impl<'a> Writer<'a> {
         let settings = &self.stack.settings;
         let window = |rule: &Rule| {
             let limit = settings.limit(rule);
+            // A loss needs no confirmation, so the search must not mistake a late repair for one.
+            let purpose = match purpose {
+                Purpose::Search if rule.is_about_work() => Purpose::Reproduce(Severity::Damage),
+                other => other,
+            };
             purpose.window(limit, settings.patience(rule, limit))
         };
         let mut limits = WorkLimits::default();

@@ -7,6 +7,7 @@ use tokio::time::Instant;
 use super::caveats::list_caveats;
 use super::judge::{Symptom, find_symptoms};
 use super::register::{Register, Suspicion};
+use super::unrepeated;
 use super::variants::{
     list_direct, list_exact, list_harsher, list_milder, list_shorter, repeat, to_rounds,
 };
@@ -80,11 +81,8 @@ pub(in crate::explore) async fn confirm(
         register.unsettle(suspicion);
         return register.add_symptom(experiment, symptom, seen, &[]);
     }
-    shared.note(match &confirmation.doubt {
-        Some(doubt) => format!("The confirmation could not run: {doubt}"),
-        None => "It did not repeat, so it is listed as unconfirmed.".into(),
-    });
-    register.add_unconfirmed(suspicion, confirmation.doubt);
+    register.unsettle(suspicion);
+    unrepeated::file(shared, &suspicion.finding, confirmation.doubt);
     Ok(())
 }
 
@@ -188,7 +186,7 @@ impl Confirmation<'_> {
     /// Whether `experiment` damages work only if it meets a write at the right moment.
     fn depends_on_moment(&self, experiment: &Experiment) -> bool {
         let finding = &self.suspicion.finding;
-        !finding.work.is_empty()
+        finding.has_damaged_work()
             && !finding.has_lost_finished_work()
             && experiment.has_requests
             && !experiment.scenario.needs_work()
@@ -255,6 +253,9 @@ impl Confirmation<'_> {
             .register
             .describer()
             .describe(experiment, earlier, &symptom, &seen);
+        if self.would_hide_suspicion(&finding) {
+            return Ok(false);
+        }
         finding.confirmed = true;
         if finding.hint.is_empty() {
             finding.hint = self.describe_milder(experiment, &symptom);
@@ -271,6 +272,17 @@ impl Confirmation<'_> {
         ));
         self.best = Some((finding, lines));
         Ok(true)
+    }
+
+    /// Whether the `finding` of a milder test is an accepted one with another symptom, and so maybe another bug.
+    fn would_hide_suspicion(&self, finding: &Finding) -> bool {
+        let stack = self.register.shared.stack;
+        let suspicion = self.suspicion;
+        stack.accepts(finding)
+            && !stack.accepts(&suspicion.finding)
+            && !suspicion.experiment.cast.has_group()
+            && finding.evidence.kind != suspicion.finding.evidence.kind
+            && !finding.covers(&suspicion.finding)
     }
 
     /// Returns `None` if the test has no result.

@@ -62,7 +62,9 @@ pub(in crate::explore) async fn rule_out_page(
     if find_stalled_read(&seen.trace) != Some((read, lines)) {
         return Ok(());
     }
-    shared.results.borrow_mut().unconfirmed.clear();
+    let mut results = shared.results.borrow_mut();
+    results.unconfirmed.clear();
+    results.findings.retain(|finding| finding.confirmed);
     Err(refuse_page(lines))
 }
 

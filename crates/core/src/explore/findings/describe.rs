@@ -161,7 +161,11 @@ impl Describer<'_> {
     }
 }
 
-pub(in crate::explore) fn describe_delay(experiment: &Experiment, symptom: &Symptom) -> Delay {
+pub(in crate::explore) fn describe_delay(
+    experiment: &Experiment,
+    symptom: &Symptom,
+    is_allowed: bool,
+) -> Delay {
     let breach = &symptom.breach;
     let members: BTreeSet<&String> = experiment.cast.members().chain(&breach.members).collect();
     Delay {
@@ -172,6 +176,7 @@ pub(in crate::explore) fn describe_delay(experiment: &Experiment, symptom: &Symp
         seconds: (breach.lasted.as_secs_f64() * 10.0).round() / 10.0,
         is_lower_bound: breach.is_lower_bound,
         message: breach.message.clone(),
+        is_allowed,
     }
 }
 

@@ -35,7 +35,11 @@ pub(in crate::explore) fn find_symptoms(
         Some(Symptom { rule, breach })
     };
     let mut symptoms: Vec<Symptom> = rules::ALL.iter().filter_map(judge).collect();
-    symptoms.sort_by_key(|symptom| std::cmp::Reverse(symptom.breach.severity));
+    // A delay that is allowed must not hide a related one that is not.
+    symptoms.sort_by_key(|Symptom { rule, breach }| {
+        let fails = writer.stack.settings.fails_on(rule.word, breach.severity);
+        std::cmp::Reverse((breach.severity, fails))
+    });
     let mut families = Vec::new();
     symptoms.retain(|symptom| {
         let is_first = !families.contains(&symptom.rule.family);

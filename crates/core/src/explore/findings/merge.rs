@@ -7,7 +7,8 @@ use crate::explore::experiments::experiment::{Effect, Experiment};
 use crate::explore::results::{Exploration, Finding, Severity};
 use crate::explore::rules::rule::Rule;
 use crate::explore::rules::{self, are_related};
-use crate::timeline::work::{Message, MessageFault};
+use crate::explore::scenarios::RECREATE;
+use crate::timeline::work::{Message, MessageFault, Piece};
 
 /// The kinds of `experiment` and of all its milder forms.
 pub(in crate::explore) fn list_included(experiment: &Experiment) -> BTreeSet<String> {
@@ -105,7 +106,7 @@ impl Finding {
         if own.kind.is_empty() || other.kind.is_empty() {
             return self.fault == new.fault;
         }
-        if !self.work.is_empty() {
+        if self.has_damaged_work() {
             return self.explains_work(new);
         }
         // A milder fault makes the better reproducer.
@@ -152,6 +153,37 @@ impl Finding {
         }
     }
 
+    /// Whether accepting this finding also accepts `new`, which it explains, although `accept` does not fit that.
+    /// A wrong answer would hide a bug, so this needs more evidence than a merge.
+    pub(in crate::explore) fn covers(&self, new: &Self) -> bool {
+        let own = &self.evidence;
+        let other = &new.evidence;
+        let is_harsher_form = new.includes(self) && own.is_distinct == other.is_distinct;
+        if self.has_damaged_work() {
+            let has_same_cause = match (self.find_culprit(), new.find_culprit()) {
+                (Some((_, own)), Some((_, other))) => is_harsher_form && own == other,
+                // A plain fault has met such a message by luck.
+                (Some(_), None) => true,
+                // A replacement also loses all that is outside of a volume.
+                (None, _) => is_harsher_form && new.fault != RECREATE.fault,
+            };
+            return has_same_cause
+                && self.rule == new.rule
+                && new.list_damages().is_subset(&self.list_damages());
+        }
+        if !own.broken.is_empty() {
+            return new.includes(self) && own.broken == other.broken;
+        }
+        let has_same_error = own.errors == other.errors || !own.errors.is_disjoint(&other.errors);
+        is_harsher_form && (has_same_error || self.severity() == Severity::Delay)
+    }
+
+    /// For each kind of damaged piece: whether each read lacks it, shows it once, or more often.
+    fn list_damages(&self) -> BTreeSet<Vec<u32>> {
+        let describe = |piece: &Piece| piece.counts.iter().map(|&count| count.min(2)).collect();
+        self.work.iter().map(describe).collect()
+    }
+
     /// Whether a store has forgotten what it once showed. That needs no exact moment.
     pub(in crate::explore) fn has_lost_finished_work(&self) -> bool {
         self.work
@@ -167,8 +199,19 @@ impl Finding {
 
     /// Takes the experiments and the symptoms of a finding that it explains.
     pub(in crate::explore) fn absorb(&mut self, other: &Self) {
-        self.shown_by.extend(other.shown_by.clone());
+        self.add_experiments(other);
         self.evidence.errors.extend(&other.evidence.errors);
+    }
+
+    /// Takes the experiments of a finding that it explains, and the item of `accept` that they need.
+    pub(in crate::explore) fn add_experiments(&mut self, other: &Self) {
+        self.shown_by.extend(other.shown_by.clone());
+        // The item of a group may name an innocent service.
+        let is_narrow = other.causes.is_subset(&self.causes);
+        let is_matched = self.rule == other.rule && self.fault == other.fault;
+        if is_narrow && !is_matched && !self.covers(other) && !self.accept.contains(&other.accept) {
+            self.accept = format!("{}, {}", self.accept, other.accept);
+        }
     }
 }
 
@@ -212,6 +255,43 @@ mod tests {
         assert!(!moved.explains(&finding("recreate", &["stop"], 1, &[])));
         assert!(!moved.explains(&finding("recreate", &["stop"], 1, &[7, 9])));
         assert!(moved.explains(&finding("recreate", &["stop"], 1, &[7, 8])));
+    }
+
+    /// `counts` says how often each of two reads shows the damaged piece.
+    fn loss(fault: &str, milder: &[&str], counts: [u32; 2]) -> Finding {
+        let piece = json!({"id": "1", "is_acknowledged": true, "was_complete": true, "counts": counts, "story": ""});
+        Finding {
+            rule: "keeps".into(),
+            accept: format!("{{fault: {fault}}}"),
+            work: vec![from_value(piece).unwrap()],
+            ..finding(fault, milder, 1, &[])
+        }
+    }
+
+    #[test]
+    fn accepted_error_does_not_cover_a_hang() {
+        let restart = finding("stop", &[], 1, &[]);
+        let mut recreate = finding("recreate", &["stop"], 1, &[]);
+        assert!(restart.covers(&recreate));
+        recreate.evidence.errors.clear();
+        assert!(restart.explains(&recreate) && !restart.covers(&recreate));
+    }
+
+    #[test]
+    fn accepted_loss_covers_neither_other_damage_nor_a_replacement() {
+        let restart = loss("stop", &[], [1, 0]);
+        assert!(restart.covers(&loss("kill", &["stop"], [1, 0])));
+        assert!(!restart.covers(&loss("kill", &["stop"], [0, 1])));
+        assert!(!restart.covers(&loss("recreate", &["stop"], [1, 0])));
+    }
+
+    #[test]
+    fn merged_finding_names_each_item_of_accept_that_it_needs() {
+        let mut restart = loss("stop", &[], [0, 0]);
+        for fault in ["kill", "recreate", "recreate"] {
+            restart.absorb(&loss(fault, &["stop"], [0, 0]));
+        }
+        assert_eq!(restart.accept, "{fault: stop}, {fault: recreate}");
     }
 
     #[test]

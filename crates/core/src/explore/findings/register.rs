@@ -89,11 +89,13 @@ impl<'a> Register<'a> {
     ) -> Result<(), Failure> {
         let describer = self.describer();
         self.settle(experiment, symptom);
+        let settings = &self.shared.stack.settings;
+        let is_allowed = !settings.fails_on(symptom.rule.word, symptom.breach.severity);
         if symptom.breach.severity == Severity::Delay {
-            let delay = describe_delay(experiment, symptom);
+            let delay = describe_delay(experiment, symptom, is_allowed);
             self.shared.results.borrow_mut().delays.push(delay);
         }
-        if symptom.breach.severity < self.shared.stack.settings.least_severity() {
+        if is_allowed {
             return Ok(());
         }
         let suspicion = Suspicion {
@@ -190,20 +192,6 @@ impl<'a> Register<'a> {
             .retain(|finding| finding.reproducer != *reproducer);
     }
 
-    /// It stays unconfirmed. With a `doubt`, its confirmation could not run.
-    pub fn add_unconfirmed(&self, suspicion: &Suspicion, doubt: Option<String>) {
-        let own = &suspicion.finding;
-        self.unsettle(suspicion);
-        let mut results = self.shared.results.borrow_mut();
-        if let Some(finding) = results
-            .unconfirmed
-            .iter_mut()
-            .find(|finding| finding.reproducer == own.reproducer)
-        {
-            finding.doubt = doubt;
-        }
-    }
-
     pub fn unsettle(&self, suspicion: &Suspicion) {
         let rule = suspicion.symptom.rule.word;
         let causes = &suspicion.finding.causes;
@@ -244,15 +232,16 @@ impl<'a> Register<'a> {
         if self.merge_into_known(&finding) {
             return Ok(());
         }
+        let stack = self.shared.stack;
         let results = &self.shared.results;
         let unconfirmed = results.borrow().unconfirmed.clone();
         for other in unconfirmed {
-            if self.may_merge(&finding, &other) {
+            if stack.may_merge(&finding, &other) {
                 finding.absorb(&other);
                 self.withdraw(&other);
             }
         }
-        let is_replaced = |other: &mut Finding| self.may_merge(&finding, other);
+        let is_replaced = |other: &mut Finding| stack.may_merge(&finding, other);
         let replaced: Vec<Finding> = results
             .borrow_mut()
             .findings
@@ -263,7 +252,6 @@ impl<'a> Register<'a> {
             self.withdraw(other);
         }
         self.writer.store_reproducer(&finding, lines)?;
-        let stack = self.shared.stack;
         if stack.accepts(&finding) {
             results.borrow_mut().accepted.push(finding);
             return Ok(());
@@ -278,20 +266,14 @@ impl<'a> Register<'a> {
         Ok(())
     }
 
-    /// An accepted finding takes only what `accept` fits too, and harsher forms of its own fault.
-    fn may_merge(&self, known: &Finding, new: &Finding) -> bool {
-        let stack = self.shared.stack;
-        known.explains(new) && (!stack.accepts(known) || stack.accepts(new) || new.includes(known))
-    }
-
     /// Returns whether a known finding explains `new`, and has taken its experiments.
     fn merge_into_known(&self, new: &Finding) -> bool {
         let results = &mut *self.shared.results.borrow_mut();
-        let mut known = results.findings.iter_mut().chain(&mut results.accepted);
-        let found = known.find(|finding| self.may_merge(finding, new));
-        found
-            .map(|finding| finding.shown_by.extend(new.shown_by.clone()))
-            .is_some()
+        // If a finding did not repeat, `new` may give it a better reproducer.
+        let confirmed = results.findings.iter_mut().filter(|known| known.confirmed);
+        let mut known = confirmed.chain(&mut results.accepted);
+        let found = known.find(|finding| self.shared.stack.may_merge(finding, new));
+        found.map(|finding| finding.add_experiments(new)).is_some()
     }
 
     /// The steps of a reproducer after its setup. They end with those of its rule.

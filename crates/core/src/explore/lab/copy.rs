@@ -35,7 +35,7 @@ const REMINDER: Duration = Duration::from_secs(20);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::explore) enum Condition {
     Absent,
-    /// Its last run has failed, or has left a fault in force.
+    /// Its last run has failed, has left a fault in force, or has undone a part of the setup.
     Broken,
     /// It works, and has had faults.
     Used,

@@ -22,6 +22,7 @@ mod waiting_work;
 mod while_starting;
 
 pub(super) use new_address::NEW_ADDRESS;
+pub(super) use recreate::RECREATE;
 pub(super) use sweep::SWEEP_CUT;
 
 use super::experiments::experiment::Scenario;

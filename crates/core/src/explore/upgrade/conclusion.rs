@@ -1,6 +1,7 @@
 //! Answers "how can I deploy this?" from the experiments of an upgrade.
 
 use super::promises::{ROLLBACK, UPGRADE};
+use crate::event::{Cause, Failure};
 use crate::explore::results::{Exploration, Trial};
 use crate::matrix::{WarningCode, WeakPass};
 use crate::verdict::text::count_of;
@@ -42,9 +43,19 @@ pub(in crate::explore) fn draw_answers(results: &mut Exploration) {
     results.upgrade = Some(upgrade);
 }
 
+/// An upgrade that changes nothing has tested nothing.
+pub(in crate::explore) fn find_lack_of_changes(results: &Exploration) -> Option<Failure> {
+    let upgrade = results.upgrade.as_ref()?;
+    let message = format!("the upgrade from {} changes no member", upgrade.from);
+    let hint = "The releases differ only in files that the cluster does not use. A tag such as `latest` means the same image in both.";
+    let failure = Failure::new(Cause::Config, message).hint(hint);
+    // An upgrade with an accepted finding may have failed before it could tell its changes.
+    (upgrade.changes.is_empty() && results.accepted.is_empty()).then_some(failure)
+}
+
 /// Why a pass does not show that the upgrade is safe.
 pub(in crate::explore) fn find_weakness(results: &Exploration) -> Option<WeakPass> {
-    let upgrade = results.upgrade.as_ref()?;
+    results.upgrade.as_ref()?;
     let undecided = results
         .experiments
         .iter()
@@ -66,12 +77,6 @@ pub(in crate::explore) fn find_weakness(results: &Exploration) -> Option<WeakPas
                 count_of(not_run, "experiment")
             ),
             "Raise `--budget`. If processors are idle, `--concurrency=auto` helps too.",
-        )
-    } else if upgrade.changes.is_empty() {
-        (
-            WarningCode::FaultIneffective,
-            format!("the upgrade from {} changes no member", upgrade.from),
-            "The releases differ only in files that the cluster does not use. A tag such as `latest` means the same image in both.",
         )
     } else {
         return None;

@@ -2,12 +2,13 @@
 
 use banquet_sdk_tools::files::remove_if_exists;
 
-use super::judge::{describe, find_doubt};
+use super::judge::{describe, find_doubt, has_damaged_work};
 use super::promises::REDEPLOY;
 use super::stage::{Author, Stage};
 use crate::event::{Cause, Failure};
 use crate::explore::experiments::script::Phase;
 use crate::explore::findings::caveats::find_inferred_replicas;
+use crate::explore::findings::unrepeated;
 use crate::explore::lab::copy::{Lab, Observation};
 use crate::explore::lab::output::Shapes;
 use crate::explore::results::Finding;
@@ -30,7 +31,7 @@ impl Confirmation<'_> {
     /// Files the failure of `stage` as a finding, as accepted, or as unconfirmed.
     pub async fn file(&self, stage: &Stage, seen: &Observation) -> Result<(), Failure> {
         let shared = self.shared;
-        let mut suspicion = describe(&self.author, stage, seen, self.usual_lines);
+        let suspicion = describe(&self.author, stage, seen, self.usual_lines);
         if self.merge_into_known(&suspicion) {
             return Ok(());
         }
@@ -46,21 +47,21 @@ impl Confirmation<'_> {
             .borrow_mut()
             .unconfirmed
             .push(suspicion.clone());
+        let mut doubt = None;
         for test in stage.list_tests() {
             match self.run(&test).await? {
+                // Another failure must not take the place of damaged work.
+                Ok(seen) if suspicion.has_damaged_work() && !has_damaged_work(&seen.trace) => {
+                    doubt = None;
+                }
                 Ok(seen) if seen.trace.failure().is_some() => {
                     return self.add_confirmed(&suspicion, &test, &seen);
                 }
-                Ok(_) => suspicion.doubt = None,
-                Err(doubt) => suspicion.doubt = Some(doubt),
+                Ok(_) => doubt = None,
+                Err(reason) => doubt = Some(reason),
             }
         }
-        shared.note(match &suspicion.doubt {
-            Some(doubt) => format!("The confirmation could not run: {doubt}"),
-            None => "It did not repeat, so it is listed as unconfirmed.".into(),
-        });
-        self.withdraw(&suspicion);
-        shared.results.borrow_mut().unconfirmed.push(suspicion);
+        unrepeated::file(shared, &suspicion, doubt);
         Ok(())
     }
 

@@ -95,13 +95,19 @@ fn measure_hang(slowest: u64, usual: u64) -> u64 {
     }
 }
 
-fn name_broken_rule(stage: &Stage, trace: &Trace) -> &'static str {
+fn find_work_rule(trace: &Trace) -> Option<&'static str> {
     let damage = trace
         .work_problem()
         .filter(|problem| !problem.pieces.is_empty());
-    damage
-        .and_then(|problem| problem.kind.rule())
-        .unwrap_or(stage.promise.word)
+    damage?.kind.rule()
+}
+
+pub(super) fn has_damaged_work(trace: &Trace) -> bool {
+    find_work_rule(trace).is_some()
+}
+
+fn name_broken_rule(stage: &Stage, trace: &Trace) -> &'static str {
+    find_work_rule(trace).unwrap_or(stage.promise.word)
 }
 
 pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use tokio::sync::Notify;
 
 use super::confirmation::Confirmation;
-use super::judge::{find_doubt, read_changes, summarize};
+use super::judge::{find_doubt, has_damaged_work, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
 use super::promises::{REDEPLOY, UPGRADE};
 use super::schedule::Schedule;
@@ -350,6 +350,16 @@ impl<'a> Runner<'a> {
                 self.shared.store()?;
                 Ok(true)
             }
+            // Neither part may show it again.
+            Attempt::Ran(seen) if has_damaged_work(&seen.trace) => {
+                let stage = Stage {
+                    substitutes: [&stage.parts[..], std::slice::from_ref(stage)].concat(),
+                    ..stage.clone()
+                };
+                self.settle(lab, &[], &stage, &seen).await?;
+                self.schedule.queue_parts(&stage);
+                Ok(false)
+            }
             _ => {
                 let name = stage.name();
                 self.shared
@@ -433,7 +443,9 @@ impl<'a> Runner<'a> {
         let is_broken = !trial.broken.is_empty();
         self.add_trial(&trial);
         let is_promised = is_enforced(stage.promise, shared.stack, &shared.results.borrow().map);
-        if is_broken && is_promised {
+        // Damaged work counts unless the user has ruled out this way to deploy.
+        let is_ruled_out = shared.stack.settings.promises.get(stage.promise.word) == Some(&false);
+        if is_broken && (is_promised || (has_damaged_work(&seen.trace) && !is_ruled_out)) {
             let confirmation = Confirmation {
                 shared,
                 author: self.author,

@@ -122,10 +122,11 @@ impl<'a> Client<'a> {
         Ok(())
     }
 
+    /// A failure in a pipe must count, or a `read` that cannot ask would show all work as lost.
     fn prepare(&self, line: &str) -> Result<Exec, Failure> {
-        Ok(Exec::new(
-            self.runner.prepare(&self.cx.expand_command(line)?)?,
-        ))
+        let line = self.runner.prepare(&self.cx.expand_command(line)?)?;
+        let shell = self.cx.member().map(|member| member.instance.shell());
+        Ok(self.runner.check_command(&line, shell.unwrap_or_default()))
     }
 
     async fn run(&self, exec: Exec, name: &str) -> Result<RunEnd, WorkError> {
