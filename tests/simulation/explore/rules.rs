@@ -39,6 +39,23 @@ fn replica_that_stays_down_is_found_although_the_check_passes() {
 }
 
 #[test]
+fn service_without_ready_that_dies_is_found_although_the_check_passes() {
+    let mut sim = project("only: db, fail_fast: true, budget: 2m", &[]);
+    sim.edit("- {name: lb}", "- {name: lb}\n- {name: mailer}").edit(
+        "  - kill db",
+        "  - {step: exec mailer, command: service gives-up 1 db}\n  - {step: wait mailer, port: 80}\n  - kill db",
+    );
+    let results = sim.explore(|_| {});
+    let finding = &results.findings[0];
+    assert_eq!(finding.rule, "returns");
+    assert!(finding.message.contains("mailer stops listening on 80"));
+    let test = format!("test --file {}", finding.reproducer);
+    sim.kitchen(&test).exits(10).prints("member-down");
+    sim.edit("service gives-up 1 db", "service start");
+    sim.kitchen(&test).succeeds();
+}
+
+#[test]
 fn slow_recovery_is_a_delay_with_its_time() {
     let mut sim = project("only: db, budget: 1m", &[SLOW_START]);
     let results = sim.explore(|_| {});

@@ -222,7 +222,8 @@ impl<'a> Explorer<'a> {
         };
         test.search_cache = Some(self.search_cache.clone());
         let has_setup = test.has_setup;
-        let seen = lab.run(&name, test).await?;
+        let mut seen = lab.run(&name, test).await?;
+        lab.await_ports(&self.writer, &mut seen).await?;
         if let Some(failure) = seen
             .trace
             .failure()

@@ -61,6 +61,11 @@ pub(in crate::explore) enum Step {
     During(Probe, Vec<Self>),
     Probe(Probe),
     WaitUntilReady(Duration),
+    WaitForPort {
+        member: String,
+        port: u16,
+        timeout: Duration,
+    },
     WaitForPorts {
         members: String,
         timeout: Duration,
@@ -200,6 +205,15 @@ impl Step {
             Self::Probe(probe) => probe.to_value(dialect)?,
             Self::WaitUntilReady(timeout) => json!({
                 "step": format!("wait {}", dialect.members_with_ready.as_ref()?),
+                "timeout": seconds(*timeout),
+            }),
+            Self::WaitForPort {
+                member,
+                port,
+                timeout,
+            } => json!({
+                "step": format!("wait {member}"),
+                "port": port,
                 "timeout": seconds(*timeout),
             }),
             Self::WaitForPorts { members, timeout } => json!({

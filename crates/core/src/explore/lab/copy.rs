@@ -17,7 +17,9 @@ use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
 use crate::explore::experiments::experiment::Experiment;
 use crate::explore::experiments::script::{Line, Phase, needs_memory_volumes};
+use crate::explore::experiments::step::Step;
 use crate::explore::experiments::writer::Writer;
+use crate::explore::rules::RETURNS;
 use crate::explore::shared::Shared;
 use crate::explore::stack::plan_only_cluster;
 use crate::plan::{Command, Item, Plan};
@@ -206,9 +208,51 @@ impl<'a> Lab<'a> {
         } else {
             self.renew(writer).await?;
         }
-        let seen = self.run_lines(writer, name, lines).await;
+        let seen = self.run_and_await_ports(writer, name, lines).await;
         self.condition.set(Condition::Broken);
         seen
+    }
+
+    pub async fn run_and_await_ports(
+        &self,
+        writer: &Writer<'_>,
+        name: &str,
+        lines: &[Line],
+    ) -> Result<Observation, Failure> {
+        let mut seen = self.run_lines(writer, name, lines).await?;
+        self.await_ports(writer, &mut seen).await?;
+        Ok(seen)
+    }
+
+    /// A service without `ready` can die unnoticed by the steps. That fails the run of `seen`, unless it returns in time.
+    pub async fn await_ports(
+        &self,
+        writer: &Writer<'_>,
+        seen: &mut Observation,
+    ) -> Result<(), Failure> {
+        let settings = &writer.stack.settings;
+        let trace = &mut seen.trace;
+        if !settings.is_on(&RETURNS)
+            || trace.failure().is_some()
+            || trace.last_phase() < Phase::Recovery
+        {
+            return Ok(());
+        }
+        let Some(lost) = trace.find_closed_port() else {
+            return Ok(());
+        };
+        let wait = Step::WaitForPort {
+            member: lost.suite.clone(),
+            port: lost.port,
+            timeout: settings.patience(&RETURNS, settings.limit(&RETURNS)),
+        };
+        let name = format!("port {} of {}", lost.port, lost.suite);
+        let lines = [Line::new(Phase::Return, "", wait)];
+        let later = self.run_lines(writer, &name, &lines).await?;
+        if later.trace.failure().is_some() {
+            trace.fail_with_port(lost);
+        }
+        Ok(())
     }
 
     /// Fails only if the exploration ends meanwhile.

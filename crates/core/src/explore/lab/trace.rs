@@ -1,12 +1,16 @@
 //! The timeline of one run, with the purpose and the result of each step. The rules read nothing else.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fmt;
 use std::time::Duration;
+
+use banquet_sdk::Status;
 
 use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::explore::experiments::script::{Line, Phase};
 use crate::explore::experiments::step::Step;
-use crate::timeline::members::MemberChange;
+use crate::matrix::WarningCode;
+use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::work::{Problem, ProblemKind, Sweep, WorkReport};
 use crate::timeline::{Entry, Observed, Period, Repetitions, list_links};
 
@@ -41,6 +45,25 @@ pub(in crate::explore) struct Trace {
     /// Maps each instance name to its suite.
     suites: HashMap<String, String>,
     failure: Option<Failure>,
+    /// The steps in which the verdict has seen a member go down without a reason.
+    breakdowns: Vec<Vec<usize>>,
+    /// Set if the run has failed only because this port stays closed.
+    pub lost_port: Option<LostPort>,
+}
+
+pub(in crate::explore) struct LostPort {
+    pub suite: String,
+    pub port: u16,
+}
+
+impl fmt::Display for LostPort {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { suite, port } = self;
+        write!(
+            formatter,
+            "{suite} stops listening on {port}, and stays down"
+        )
+    }
 }
 
 pub(in crate::explore) struct StateChange<'a> {
@@ -139,6 +162,11 @@ impl Trace {
                         .and_then(|name| self.suites.get(name));
                     self.failed_members.extend(suite.cloned());
                 }
+            }
+            EventKind::PassedWeakly { warning, .. }
+                if warning.code == WarningCode::MemberDown.name() =>
+            {
+                self.breakdowns.push(warning.step.clone());
             }
             EventKind::SubjectFinished {
                 outcome, duration, ..
@@ -307,6 +335,33 @@ impl Trace {
         self.changes()
             .map(|change| (change.suite, change.state))
             .collect()
+    }
+
+    /// A port that has the warning `member-down`, and is still closed. That warning would fail a reproducer.
+    pub fn find_closed_port(&self) -> Option<LostPort> {
+        let last_states = self.last_states();
+        let entries = self.entries.iter();
+        let mut warned = entries.filter(|entry| self.breakdowns.contains(&entry.step));
+        warned.find_map(|entry| {
+            let Observed::Member(state) = &entry.observed else {
+                return None;
+            };
+            let Change::PortClosed { port, .. } = state.change else {
+                return None;
+            };
+            let suite = self.suite(&state.member)?;
+            let last = last_states.get(suite)?;
+            let is_closed = last.status == Status::Running && !last.ports.as_ref()?.contains(&port);
+            is_closed.then(|| LostPort {
+                suite: suite.into(),
+                port,
+            })
+        })
+    }
+
+    pub fn fail_with_port(&mut self, lost: LostPort) {
+        self.failure = Some(Failure::new(Cause::Verify, lost.to_string()));
+        self.lost_port = Some(lost);
     }
 
     /// The suites that have come back at another address.

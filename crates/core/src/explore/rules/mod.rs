@@ -12,7 +12,7 @@ mod work;
 pub(super) use answers::ANSWERS;
 pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
-pub(super) use returns::list_crashed;
+pub(super) use returns::{RETURNS, list_crashed};
 pub(super) use work::KEEPS;
 
 use self::rule::Rule;

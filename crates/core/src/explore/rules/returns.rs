@@ -47,6 +47,12 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
         let is_late = lasted > case.limit && !trace.may_have_awaited_restart();
         return is_late.then(|| Breach::delay(message, lasted));
     };
+    if let Some(lost) = &trace.lost_port {
+        return Some(Breach {
+            members: vec![lost.suite.clone()],
+            ..case.unfinished(format!("After {event}, {lost}."))
+        });
+    }
     let crashed = list_crashed(trace);
     let recovery = trace.repetitions(Phase::Recovery);
     let has_own_result = recovery.is_some() || !case.has_check;

@@ -387,7 +387,7 @@ impl<'a> Runner<'a> {
         {
             lines.push(self.author.write_old_check());
         }
-        let refusal = match lab.run_lines(writer, &name, &lines).await {
+        let refusal = match lab.run_and_await_ports(writer, &name, &lines).await {
             Ok(seen) => match seen
                 .trace
                 .failure()
