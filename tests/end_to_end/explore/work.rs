@@ -251,8 +251,10 @@ mod slow {
             "send $client, answer(split q{ }, $request), 0x8000; last;",
         );
         assert!(bank.contains("0x8000"));
+        let shop = project.read("app/shop").replace("$bank //=", "$bank =");
         project
             .file("app/bank", &bank)
+            .file("app/shop", &shop)
             .kitchen("test")
             .exits(10)
             .prints("after a cut connection at message 3");
