@@ -86,6 +86,18 @@ fn reproducer_follows_new_steps_and_refuses_missing_ones() {
 }
 
 #[test]
+fn reproducer_may_leave_out_the_verify_steps_after_the_first_fault() {
+    let mut sim = project("only: db, fail_fast: true", &[NO_RESTART]);
+    sim.edit(
+        "name: lb",
+        "name: lb, verifier: {name: shell, command: 'true'}",
+    )
+    .edit("  - kill db", "  - kill db\n  - verify lb");
+    let path = sim.explore(|_| {}).findings[0].reproducer.clone();
+    sim.kitchen(&format!("test --file {path}")).exits(10);
+}
+
+#[test]
 fn symptom_that_does_not_repeat_fails_nothing() {
     let results = project(
         "only: db, budget: 40s",

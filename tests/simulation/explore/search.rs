@@ -157,6 +157,7 @@ fn bad_check_stops_before_any_fault() {
         ("fail-on 6 14", "is flaky"),
         ("sleep 999", "hangs"),
         ("smoke", "could not run"),
+        ("false; curl lb", "always fails"),
     ] {
         let mut sim = project("seed: 1", &[("curl lb", check)]);
         let error = sim.explore(|_| {}).error.unwrap();
@@ -169,6 +170,15 @@ fn bad_check_stops_before_any_fault() {
             (0, 5)
         );
     }
+}
+
+#[test]
+fn check_with_an_assertion_that_the_shell_ignores_is_refused() {
+    let mut sim = project("seed: 1", &[("curl lb", "! false; curl lb")]);
+    let error = sim.explore(|_| {}).error.unwrap();
+    assert_eq!(error.cause, Cause::Config);
+    assert!(error.message.contains("ignores the result"), "{error:?}");
+    assert!(sim.calls(&["create"]).is_empty());
 }
 
 #[test]

@@ -22,6 +22,7 @@ use crate::explore::experiments::writer::Writer;
 use crate::explore::rules::RETURNS;
 use crate::explore::shared::Shared;
 use crate::explore::stack::plan_only_cluster;
+use crate::matrix::WarningCode;
 use crate::plan::{Command, Item, Plan};
 use crate::run::search_cache::SearchCache;
 use crate::run::{self, RunHandle};
@@ -147,6 +148,14 @@ impl<'a> Lab<'a> {
                     hints: obstacle.hints.clone(),
                     ..Failure::new(Cause::Config, &obstacle.message)
                 });
+            }
+            // A check that does not count would pass every experiment, and its reproducers would be refused.
+            let certain = task.weak_passes.iter().find(|warning| {
+                WarningCode::from_name(&warning.code).is_some_and(WarningCode::is_certain)
+            });
+            if let Some(warning) = certain {
+                let message = format!("a pass would mean nothing: {}", warning.message);
+                return Err(Failure::new(Cause::Config, message).hint(&warning.help));
             }
             if !has_setup {
                 task.items.retain(

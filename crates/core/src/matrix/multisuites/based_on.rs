@@ -2,14 +2,21 @@
 
 use std::sync::Arc;
 
+use serde_json::Value;
+
 use crate::config::based_on::KEY;
 use crate::config::file_keys::TOP;
+use crate::config::reproducer::FORMAT_KEY;
 use crate::config::{Config, Node, Problem, Problems, Severity, releases};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::step::{Step, StepNode};
+use crate::matrix::model::weak_pass::{ACCEPT_KEY, WarningCode};
 use crate::matrix::values::fields::Fields;
 
 pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: &mut Problems) {
+    if config.tree.contains_key(KEY) || config.tree.contains_key(FORMAT_KEY) {
+        accept_omitted_tests(matrix);
+    }
     let mut top = Fields::new(&config.tree, TOP, &config.sources, problems);
     let Some(mut fields) = top.inner(KEY) else {
         return;
@@ -32,6 +39,21 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
     }
     if let Err(message) = select(matrix, names, after, setup, steps) {
         problems.push(Problem::error(message).at(&config.sources, config.tree[KEY].key, "here"));
+    }
+}
+
+/// A reproducer has its own check, and leaves out the project's other tests on purpose.
+fn accept_omitted_tests(matrix: &mut Matrix) {
+    for cluster in &mut matrix.clusters {
+        let settings = Arc::make_mut(&mut Arc::make_mut(cluster).settings);
+        let mut names = match settings.values.get(ACCEPT_KEY) {
+            Some(Value::Array(names)) => names.clone(),
+            other => other.cloned().into_iter().collect(),
+        };
+        for code in [WarningCode::TestsNotRun, WarningCode::VerifierNotRun] {
+            names.push(code.name().into());
+        }
+        settings.values.insert(ACCEPT_KEY.into(), names.into());
     }
 }
 
