@@ -61,6 +61,11 @@ pub(in crate::explore) enum Step {
     During(Probe, Vec<Self>),
     Probe(Probe),
     WaitUntilReady(Duration),
+    WaitForPort {
+        member: String,
+        port: u16,
+        timeout: Duration,
+    },
     WaitForPorts {
         members: String,
         timeout: Duration,
@@ -140,6 +145,14 @@ pub(in crate::explore) struct Dialect<'a> {
 }
 
 impl Step {
+    pub fn replaces_machines(&self) -> bool {
+        match self {
+            Self::Recreate(_) => true,
+            Self::UnderTraffic(steps) => steps.iter().any(Self::replaces_machines),
+            _ => false,
+        }
+    }
+
     /// Returns `None` if the cluster has no use for it.
     pub fn to_value(&self, dialect: &Dialect<'_>) -> Option<Value> {
         Some(match self {
@@ -192,6 +205,15 @@ impl Step {
             Self::Probe(probe) => probe.to_value(dialect)?,
             Self::WaitUntilReady(timeout) => json!({
                 "step": format!("wait {}", dialect.members_with_ready.as_ref()?),
+                "timeout": seconds(*timeout),
+            }),
+            Self::WaitForPort {
+                member,
+                port,
+                timeout,
+            } => json!({
+                "step": format!("wait {member}"),
+                "port": port,
                 "timeout": seconds(*timeout),
             }),
             Self::WaitForPorts { members, timeout } => json!({
