@@ -2,6 +2,9 @@
 
 use banquet_core::run::Cause;
 
+/// The code after SIGHUP, in place of any other.
+pub(super) const HUNG_UP: u8 = 129;
+
 /// How the command ended, as CI reads it. Test Kitchen exits with 10 or 20 for every failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]

@@ -46,6 +46,9 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     completion::answer(Arguments::command);
     let exit = call(arguments);
     banquet_sdk_tools::release::remove_local_copies();
+    if banquet_sdk_tools::os::terminal::has_hung_up() {
+        return ExitCode::from(exit::HUNG_UP);
+    }
     exit.into()
 }
 

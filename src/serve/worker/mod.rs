@@ -39,7 +39,8 @@ const CLEANUP_FAILED: &str = "the cleanup has failed: ";
 /// A request without a record is listed this long, and a delivery is recognised at least this long.
 const KEPT: SignedDuration = SignedDuration::from_hours(30 * 24);
 
-const INTERRUPTED_CODE: i32 = 130;
+/// The lowest exit code of a run that a signal has ended.
+const INTERRUPTED_CODE: i32 = 129;
 
 /// Returns when the server stops and the current run has ended.
 pub async fn work(server: Arc<Server>, project: Arc<Project>) {

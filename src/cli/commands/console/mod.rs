@@ -7,6 +7,7 @@ use std::io::{self, Write};
 
 use banquet_core::plan::{Subject, title};
 use banquet_core::state::ClusterRecord;
+use banquet_sdk_tools::os::terminal::has_hung_up;
 use clap::Args;
 
 use crate::cli::args::{Common, Names};
@@ -65,7 +66,7 @@ pub fn console(console: &Console, commands: clap::Command, run: Run) -> Result<E
     let mut last = prompt.begin(console.name.as_deref())?;
     let unreadable = |error: io::Error| CliError::failed(Exit::Usage, "read a command", error);
     let mut reader = Reader::new(HISTORY.into()).map_err(unreadable)?;
-    loop {
+    while !has_hung_up() {
         let name = prompt.subject.clone();
         let line = reader.line(name.as_deref().unwrap_or("kitchen"), || prompt.words());
         let Some(line) = line.map_err(unreadable)? else {

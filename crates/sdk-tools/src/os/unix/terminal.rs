@@ -1,8 +1,12 @@
 //! The user's terminal, and the signals that end a run.
 
+use std::fs::File;
 use std::io::{self, IsTerminal, stdin};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rustix::fs::{FileType, fstat};
+use rustix::io::Errno;
+use rustix::stdio::{dup2_stderr, dup2_stdout};
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -55,10 +59,20 @@ impl Drop for InputMode {
     }
 }
 
-/// The requests to end a run: ctrl-C and SIGTERM.
+static HAS_HUNG_UP: AtomicBool = AtomicBool::new(false);
+
+/// Whether [`Signals`] has seen that the terminal was closed.
+pub fn has_hung_up() -> bool {
+    HAS_HUNG_UP.load(Ordering::Relaxed)
+}
+
+/// The requests to end a run: ctrl-C, SIGTERM, and SIGHUP from a terminal that was closed.
 pub struct Signals {
     interrupt: Signal,
     terminate: Signal,
+    /// `None` under `nohup`.
+    hangup: Option<Signal>,
+    has_request: bool,
 }
 
 impl Signals {
@@ -67,14 +81,57 @@ impl Signals {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,
+            hangup: if is_hangup_ignored() {
+                None
+            } else {
+                Some(signal(SignalKind::hangup())?)
+            },
+            has_request: false,
         })
     }
 
-    /// Waits for the next signal.
+    /// Waits for the next request. SIGHUP counts only as the first, because both the shell and the kernel
+    /// send it, and nobody is left to be impatient.
     pub async fn next(&mut self) {
-        tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
+        loop {
+            let hangup = async { self.hangup.as_mut()?.recv().await };
+            let is_hangup = tokio::select! {
+                biased;
+                _ = self.interrupt.recv() => false,
+                _ = self.terminate.recv() => false,
+                Some(()) = hangup => true,
+            };
+            if is_hangup {
+                HAS_HUNG_UP.store(true, Ordering::Relaxed);
+                // Without /dev/null, the reports only lose their last lines.
+                let _ = discard_terminal_output();
+            }
+            let is_first = !std::mem::replace(&mut self.has_request, true);
+            if is_first || !is_hangup {
+                return;
+            }
         }
     }
+}
+
+#[allow(unsafe_code, reason = "no safe wrapper has this call")]
+fn is_hangup_ignored() -> bool {
+    // SAFETY: all zeros are a valid `sigaction`, and without a new action the call only reads the current one.
+    unsafe {
+        let mut current: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) == 0
+            && current.sa_sigaction == libc::SIG_IGN
+    }
+}
+
+/// Each write to a closed terminal fails, which must not keep a command from its cleanup and its reports.
+fn discard_terminal_output() -> io::Result<()> {
+    let null = File::options().write(true).open("/dev/null")?;
+    if tcgetattr(io::stdout()).err() == Some(Errno::IO) {
+        dup2_stdout(&null)?;
+    }
+    if tcgetattr(io::stderr()).err() == Some(Errno::IO) {
+        dup2_stderr(&null)?;
+    }
+    Ok(())
 }

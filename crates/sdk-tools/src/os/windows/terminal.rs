@@ -91,6 +91,11 @@ impl Drop for InputMode {
     }
 }
 
+/// Always false, because closing the console counts as ctrl-C.
+pub fn has_hung_up() -> bool {
+    false
+}
+
 /// The requests to end a run: ctrl-C, ctrl-Break and closing the console.
 pub struct Signals(CtrlC, CtrlBreak, CtrlClose);
 
