@@ -4,7 +4,7 @@ use banquet_sdk_tools::dotenv;
 use serde_json::Value;
 
 use super::{assert_nothing_is_left, compose, with_keys};
-use crate::support::{Project, require};
+use crate::support::{Project, ask_docker, require};
 
 #[test]
 #[ignore = "needs compose"]
@@ -70,6 +70,29 @@ fn pull_policy_chooses_the_image_unless_it_cannot_be_pulled() {
     let ran = project.kitchen("test --destroy=always");
     project.kitchen("gc --yes --all").succeeds();
     ran.succeeds();
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn image_that_was_built_here_is_built_again_under_another_tag() {
+    require("compose");
+    let services = "services: {app: {<<: *idle, image: UNIQUE, pull_policy: missing, build: .}}";
+    let project = with_keys("", services, "{step: exec app, command: grep new /version}")
+        .file(
+            "Dockerfile",
+            "FROM banquet/busybox:1\nCOPY version /version",
+        )
+        .file("version", "old");
+    let name = super::unique_name(&project);
+    let find_id = || ask_docker(&["images", "--quiet", &name]);
+    let _remove = super::Cleanup(|| drop(ask_docker(&["rmi", &name])));
+    ask_docker(&["build", "--tag", &name, project.path().to_str().unwrap()]);
+    let id = find_id();
+    project.write("version", "new");
+    let ran = project.kitchen("test --destroy=always");
+    project.kitchen("gc --yes --all").succeeds();
+    ran.succeeds();
+    assert_eq!(find_id(), id);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Decides which images a cluster builds.
 //!
 //! A test must not run old code, so a service with `build` is always built, unless its `pull_policy`
-//! asks for the published image.
+//! asks for the published image, and the engine has that and not just an earlier build.
+
+use std::path::Path;
 
 use serde_json::Value;
 
@@ -13,6 +15,8 @@ pub struct Published {
     pub image: String,
     /// Whether an image on the engine is good enough without a pull.
     pub accepts_local: bool,
+    /// Whether its Dockerfile is on the workstation.
+    pub has_sources: bool,
 }
 
 pub fn list_published(model: &Value) -> Vec<Published> {
@@ -27,9 +31,17 @@ pub fn list_published(model: &Value) -> Vec<Published> {
             service: name.clone(),
             image: unescape(service["image"].as_str()?),
             accepts_local,
+            has_sources: has_dockerfile(&service["build"]),
         })
     });
     published.collect()
+}
+
+fn has_dockerfile(build: &Value) -> bool {
+    let context = unescape(build["context"].as_str().unwrap_or_default());
+    let name = unescape(build["dockerfile"].as_str().unwrap_or("Dockerfile"));
+    let context = Path::new(&context);
+    context.is_dir() && (build["dockerfile_inline"].is_string() || context.join(name).is_file())
 }
 
 impl Published {

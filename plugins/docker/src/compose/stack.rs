@@ -15,6 +15,7 @@ use tokio::process::Command;
 
 use super::build_context::Contexts;
 use super::explain::{self, StartError};
+use super::images::Published;
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
 use super::mounts::copies::Copies;
 use super::mounts::file_helper::FileHelper;
@@ -35,6 +36,7 @@ use super::stored_file::{EXTENSION, FORMAT, file_path, read_file, require_file};
 use super::{host_ports, images, secrets};
 use crate::engine::client::{Engine, Engines};
 use crate::helper::Helpers;
+use crate::images::pull::is_published;
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 
@@ -267,11 +269,25 @@ impl Stack<'_> {
                 ];
                 self.run_on_engine(command, &arguments, limit).await?;
             }
-            if exists().await {
+            if exists().await && !self.is_earlier_build(&published, resolved).await? {
                 published.remove_build(model);
             }
         }
         Ok(())
+    }
+
+    /// Whether the image was built on this engine, from sources that may have changed since.
+    async fn is_earlier_build(&self, published: &Published, resolved: &Resolved) -> Result<bool> {
+        if !published.has_sources || is_published(self.engine, self.cx, &published.image).await? {
+            return Ok(false);
+        }
+        if resolved.origin.release.root != self.cx.root {
+            return Ok(true);
+        }
+        // Variables can name the image of another version, whose sources are not in the working tree.
+        let current = self.cluster.resolved(self.cx, &[]).await?;
+        let image = current.model["services"][&published.service]["image"].as_str();
+        Ok(image.is_some_and(|image| unescape(image) == published.image))
     }
 
     /// Builds the images of `members`, each once.

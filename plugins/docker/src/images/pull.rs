@@ -185,6 +185,33 @@ fn keeps_all_platforms(image: &ImageInspect) -> bool {
     image.descriptor.is_some()
 }
 
+/// Whether the engine's image with this name is also in a registry, and was not only built or loaded here.
+pub async fn is_published(engine: &Engine, cx: &Context, name: &str) -> Result<bool> {
+    let found = engine.asked.inspect_image(name).await;
+    let found = found.map_err(engine.doing(&format!("inspect the image {name}")))?;
+    let traits = EngineTraits::ask(engine).await?;
+    if !traits.has_containerd_store {
+        let image = Reference {
+            name: name.into(),
+            platform: None,
+        };
+        return Ok(was_pulled(engine, &traits, &image, &found).await);
+    }
+    // That store gives a digest to every image, so only the registry can tell.
+    let client = credentials::client(&engine.asked);
+    for digest in found.repo_digests.iter().flatten() {
+        let credentials = credentials::for_image(cx, digest).await;
+        if client
+            .inspect_registry_image(digest, credentials)
+            .await
+            .is_ok()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// False for an image that the user built or loaded, which must not be replaced unasked.
 async fn was_pulled(
     engine: &Engine,
