@@ -5,9 +5,9 @@ use crate::support::{Project, ask_docker, require};
 
 const STEPS: &str =
     "{step: exec db, command: 'echo socks >/data/orders; grep /data /proc/self/mountinfo'}
-    recreate db
+    {step: recreate db, anonymous_volumes: keep}
     {step: exec db, command: grep socks /data/orders}
-    {step: recreate db, anonymous_volumes: drop}
+    recreate db
     {step: exec db, command: 'grep /data /proc/self/mountinfo && test ! -e /data/orders'}";
 
 fn assert_named_and_dropped(project: &Project) {
@@ -61,4 +61,18 @@ fn named_volume_inside_of_an_empty_anonymous_one_stays() {
         .kitchen("test")
         .succeeds()
         .prints_no("anonymous volume");
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn command_of_compose_keeps_them_unless_it_renews_them() {
+    require("compose");
+    let steps = "{step: exec db, command: touch /data/orders}
+        {step: run, command: docker compose up -d --force-recreate db}
+        {step: exec db, command: test -e /data/orders}
+        {step: run, command: docker compose up -d -V db}
+        {step: exec db, command: test ! -e /data/orders}";
+    with_keys("", "services: {db: {<<: *idle, volumes: [/data]}}", steps)
+        .kitchen("test")
+        .succeeds();
 }

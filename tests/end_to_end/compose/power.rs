@@ -124,10 +124,10 @@ volumes: {data: }";
         {step: converge db, environment: {VERSION: 2}}
         {step: exec base, command: touch /memory/x}
         {step: exec db, command: touch /named/x /anonymous/x /x}
-        recreate db
+        {step: recreate db, anonymous_volumes: keep}
         {step: wait base, command: wget -qO- http://db/passwd}
         kill side
-        recreate db
+        {step: recreate db, anonymous_volumes: keep}
         start side
         {step: exec db, command: test -e /named/x -a -e /anonymous/x -a ! -e /x -a $VERSION = 2}
         {step: exec base, command: test -e /memory/x && wget -qO- http://db/passwd}

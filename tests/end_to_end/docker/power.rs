@@ -26,8 +26,8 @@ fn with_all_faults() -> Project {
         {step: kill db, silent: true, new_address: true, for: 1s}
         {step: exec app, command: netstat -tn | grep ESTAB}
         {step: exec db, command: touch /one/x /two/x /x}
-        recreate db
-        recreate db
+        {step: recreate db, anonymous_volumes: keep}
+        {step: recreate db, anonymous_volumes: keep}
         {step: exec db, command: test -e /one/x -a -e /two/x -a ! -e /x && grep /_data /proc/self/mountinfo}
         {step: exec app, command: ping -c1 -W1 $(cat /old), expect_failure: {exit_code: 1}}
         {step: wait app, command: wget -qO- http://db/passwd}";
@@ -137,7 +137,7 @@ fn start_replaces_the_network_of_an_interrupted_silent_kill() {
 #[ignore = "needs docker"]
 fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
     require("docker");
-    let steps = "recreate db\n{step: exec db, command: grep /_data /proc/self/mountinfo}";
+    let steps = "{step: recreate db, anonymous_volumes: keep}\n{step: exec db, command: grep /_data /proc/self/mountinfo}";
     let project = project("volume: /data", steps);
     let ran = project.kitchen("test --destroy=never").succeeds();
     let known = ran.out + &project.read(".kitchen/db-p.yml");

@@ -36,11 +36,14 @@ impl AnonymousVolumes {
             }
             cx.note(match self {
                 Self::Keep => format!(
-                    "warning: {suite} has data in an anonymous volume at {path}. `recreate` keeps it, but a \
+                    "warning: {suite} has data in an anonymous volume at {path}. This step keeps it, but a \
                      removal of the container, as by `docker compose down`, loses it. Mount a named volume \
-                     at that path, or test the loss with `anonymous_volumes: drop`."
+                     at that path."
                 ),
-                Self::Drop => format!("{suite} loses the data in its anonymous volume at {path}"),
+                Self::Drop => format!(
+                    "{suite} loses the data in its anonymous volume at {path}, as with `docker compose down`. \
+                     To keep it, mount a named volume at that path."
+                ),
             })
             .await;
         }

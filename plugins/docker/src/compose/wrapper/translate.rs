@@ -321,16 +321,13 @@ fn add_keys(step: String, arguments: &Arguments) -> String {
         return step;
     }
     let mut keys = json!({"step": step});
+    if step.starts_with("recreate ") && !arguments.has(&RENEWS_VOLUMES) {
+        keys["anonymous_volumes"] = "keep".into();
+    }
     for (name, value) in &arguments.options {
         let seconds = value.as_ref().and_then(|text| text.parse::<u32>().ok());
-        match (name.as_str(), seconds) {
-            ("-t" | "--time" | "--timeout", Some(seconds)) => {
-                keys["stop_timeout"] = format!("{seconds}s").into();
-            }
-            (name, _) if RENEWS_VOLUMES.contains(&name) => {
-                keys["anonymous_volumes"] = "drop".into();
-            }
-            _ => {}
+        if let ("-t" | "--time" | "--timeout", Some(seconds)) = (name.as_str(), seconds) {
+            keys["stop_timeout"] = format!("{seconds}s").into();
         }
     }
     keys.to_string()

@@ -38,6 +38,9 @@ pub(crate) struct PowerOptions {
     pub skips_wait: bool,
     pub skips_converge: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_anonymous_volumes: bool,
+    /// Whether the step spells out the default. It is a part of stored hashes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drops_anonymous_volumes: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stop_timeout: Option<Duration>,

@@ -10,26 +10,27 @@ pub(crate) struct Recreate(pub PowerOptions);
 
 impl Declare for Recreate {
     const FORM: Form = Form {
-        meaning: "Replaces members by new machines with the same volumes, as a deployment does. It \
+        meaning: "Replaces members by new machines with the same named volumes, as a deployment does. It \
                   repeats their converges, and waits until they are `ready`.",
         declared_keys: keys! {
             GRACEFUL; STOP_TIMEOUT;
             /// With `false`, the new machine is left for a later `converge`.
             converge: Flag, default "true";
-            /// With `drop`, a container loses its anonymous volumes, as with `docker compose down` and `up`.
-            anonymous_volumes: Either(&[Word("keep"), Word("drop")]), default "keep";
+            /// With `drop`, a container loses its anonymous volumes, as with `docker compose down` and `up`. `keep` is like `up --force-recreate`.
+            anonymous_volumes: Either(&[Word("keep"), Word("drop")]), default "drop";
         },
         example: "- recreate db\n- verify db web1",
         ..Form::fault("recreate MEMBERS")
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let volumes = fields.one_of("anonymous_volumes", &["keep", "drop"]);
         Ok(Self(PowerOptions {
             graceful: fields.flag("graceful"),
             stop_timeout: fields.duration("stop_timeout"),
             skips_converge: is_turned_off(fields, "converge"),
-            drops_anonymous_volumes: fields.one_of("anonymous_volumes", &["keep", "drop"])
-                == Some("drop"),
+            keeps_anonymous_volumes: volumes == Some("keep"),
+            drops_anonymous_volumes: volumes == Some("drop"),
             ..PowerOptions::default()
         }))
     }
@@ -47,8 +48,8 @@ impl DescribeFault for Recreate {
 
     fn keys(&self) -> Vec<(&'static str, String)> {
         let mut keys = self.0.keys();
-        if self.0.drops_anonymous_volumes {
-            keys.push(("anonymous_volumes", "drop".into()));
+        if self.0.keeps_anonymous_volumes {
+            keys.push(("anonymous_volumes", "keep".into()));
         }
         keys
     }
@@ -78,7 +79,7 @@ impl Fault for Recreate {
             .recreate(
                 self.0.shutdown(),
                 !self.0.skips_converge,
-                self.0.drops_anonymous_volumes,
+                !self.0.keeps_anonymous_volumes,
             )
             .await
     }
