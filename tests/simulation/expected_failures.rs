@@ -91,7 +91,7 @@ fn expected_failure_hides_no_concurrent_mistake() {
 fn fault_that_cannot_be_set_is_not_the_expected_failure() {
     let mut sim = Simulation::default();
     sim.steps(&["{expect_failure: true, steps: [resume a, verify b]}"]);
-    sim.kitchen("test").exits(10).complains("is not paused");
+    sim.kitchen("test").exits(3).complains("is not paused");
     assert_snapshot!(sim);
 }
 

@@ -57,11 +57,11 @@ fn fault_needs_a_member_in_the_right_state() {
     let mut sim = Simulation::default();
     sim.steps(&["converge a", "destroy a", "kill a"]);
     sim.kitchen("test")
-        .exits(10)
+        .exits(3)
         .complains("a-host does not exist");
     sim.steps(&["resume a"])
         .kitchen("test")
-        .exits(10)
+        .exits(3)
         .complains("a-host is not paused");
     assert_snapshot!(sim);
 }
@@ -205,8 +205,8 @@ fn custom_fault_is_healed_when_its_member_is_back() {
 fn custom_fault_that_is_half_set_is_undone() {
     let mut sim = Simulation::default();
     for (keys, code) in [
-        ("set: touch /on; exit 1", 10),
-        ("set: touch /on, check: exit 1", 10),
+        ("set: touch /on; exit 1", 20),
+        ("set: touch /on, check: exit 1", 20),
         ("set: touch /on, needs: exit 1", 3),
     ] {
         let faults = format!("faults: {{jam: {{{keys}, undo: rm /on}}}}");

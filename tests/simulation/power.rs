@@ -60,7 +60,7 @@ fn member_moves_once_whatever_brings_it_back() {
 #[test]
 fn running_member_cannot_start_at_a_new_address() {
     let mut sim = simulate("", &["{step: start b, new_address: true}"]);
-    sim.kitchen("test").exits(10).complains("b-host is not off");
+    sim.kitchen("test").exits(3).complains("b-host is not off");
 }
 
 #[test]

@@ -160,3 +160,27 @@ fn heal_starts_a_killed_process_if_the_kitchen_died_during_its_start() {
         .kitchen("exec a-p -c 'grep -qsx tail /proc/*/comm && ! ls /dev/kitchen-fault-*'")
         .succeeds();
 }
+
+#[test]
+#[ignore = "needs sandbox"]
+fn fault_that_cannot_be_set_is_not_a_failed_test() {
+    require("sandbox");
+    let top = format!(
+        "{SANDBOX}\nfaults: {{jam: {{set: 'false', undo: 'true'}}, lost: {{set: no-such-tool, undo: 'true'}}}}"
+    );
+    for (step, code) in [
+        ("{step: fill a, path: /srv}", 3),
+        ("{step: fill a, path: /absent, expect_failure: true}", 3),
+        ("{step: clock a, by: 1h}", 3),
+        (
+            "chaos: {faults: fill, path: /srv, min_in_service: 0, every: 10ms, for: 1s}",
+            3,
+        ),
+        ("lost a", 3),
+        ("jam a", 20),
+        ("{step: jam a, expect_failure: true}", 20),
+        ("{step: kill a, process: absent}", 10),
+    ] {
+        trio(&top, "", step).kitchen(TEST).exits(code);
+    }
+}

@@ -26,6 +26,8 @@ pub(crate) enum FailureKind {
     WeakPass,
     /// A stall of the kitchen can explain it.
     Stalled,
+    /// A step has found that it cannot set its fault on this member.
+    Refusal,
 }
 
 impl From<Failure> for event::Failure {
@@ -54,6 +56,11 @@ impl Failure {
     /// A step's own answer, which is no.
     pub(crate) fn verdict(cause: Cause, message: impl Into<String>) -> Self {
         Self::new(cause, message).with_verdict(true)
+    }
+
+    /// The configuration or the image of a member does not allow a fault.
+    pub(crate) fn refusal(message: impl Into<String>) -> Self {
+        Self::new(Cause::Config, message).with_kind(FailureKind::Refusal)
     }
 
     pub(crate) fn with_verdict(self, verdict: bool) -> Self {
@@ -131,10 +138,11 @@ impl Failure {
 
     /// Whether another attempt may do better, and `allow_failure` lets it pass.
     pub(crate) fn may_pass(&self) -> bool {
-        !matches!(
-            self.cause,
-            Cause::Interrupted | Cause::Config | Cause::Internal
-        )
+        self.kind == FailureKind::Refusal
+            || !matches!(
+                self.cause,
+                Cause::Interrupted | Cause::Config | Cause::Internal
+            )
     }
 
     /// An error of a call to a driver.

@@ -17,7 +17,7 @@ use crate::private;
 use crate::tasks::block_on_own_thread;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 8;
+const FORMAT: u32 = 9;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {

@@ -11,7 +11,10 @@ use serde_json::Value;
 use super::host_access::{find_engine_sockets, find_host_names};
 use super::model::entries;
 use super::ports::{Port, read_ports};
-use super::storage::{Storage, has_plain_volume, has_writable_mount, read_writable_storage};
+use super::storage::{
+    Storage, has_plain_volume, has_writable_mount, list_other_file_systems,
+    list_plain_volume_paths, read_writable_storage,
+};
 
 /// Docker's default of `interval` and `timeout` in a health check.
 const PROBE_DEFAULT: Duration = Duration::from_secs(30);
@@ -96,6 +99,14 @@ pub struct Service {
     #[doc(hidden)]
     #[serde(default)]
     pub has_plain_volume: bool,
+    /// The paths below which it may have another file system than the disk of the engine.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub other_file_systems: Vec<String>,
+    /// The paths of the named volumes that `volumes: memory` would make small.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub plain_volume_paths: Vec<String>,
     /// The paths of the host that give it the engine's socket.
     #[serde(default)]
     pub engine_sockets: Vec<String>,
@@ -291,6 +302,8 @@ impl Service {
             writable_storage: read_writable_storage(service, model),
             has_writable_mount: has_writable_mount(service),
             has_plain_volume: has_plain_volume(service, model),
+            other_file_systems: list_other_file_systems(service, model),
+            plain_volume_paths: list_plain_volume_paths(service, model),
             engine_sockets: find_engine_sockets(service),
             host_names: find_host_names(service, model),
             dependencies: read_dependencies(service),

@@ -99,8 +99,38 @@ pub fn is_plain_volume(volume: &Value) -> bool {
 }
 
 pub(super) fn has_plain_volume(service: &Value, model: &Value) -> bool {
+    !list_plain_volume_paths(service, model).is_empty()
+}
+
+pub(super) fn list_plain_volume_paths(service: &Value, model: &Value) -> Vec<String> {
+    items(&service["volumes"])
+        .filter(|mount| mount["read_only"] != true)
+        .filter(|mount| find_named_volume(mount, model).is_some_and(is_plain_volume))
+        .filter_map(|mount| read_text(&mount["target"]))
+        .collect()
+}
+
+fn find_named_volume<'a>(mount: &Value, model: &'a Value) -> Option<&'a Value> {
+    let volume = model["volumes"].get(mount["source"].as_str()?);
+    volume.filter(|_| mount["type"] == "volume")
+}
+
+pub(super) fn list_other_file_systems(service: &Value, model: &Value) -> Vec<String> {
+    let can_mount = service["privileged"] == true
+        || items(&service["cap_add"])
+            .filter_map(Value::as_str)
+            .any(|name| ["SYS_ADMIN", "CAP_SYS_ADMIN", "ALL"].contains(&&*name.to_uppercase()));
+    if can_mount || !service["volumes_from"][0].is_null() {
+        return vec!["/".into()];
+    }
+    let is_on_engine_disk = |mount: &Value| {
+        mount["type"] == "volume" && find_named_volume(mount, model).is_none_or(is_plain_volume)
+    };
     let mounts = items(&service["volumes"])
-        .filter(|mount| mount["type"] == "volume" && mount["read_only"] != true);
-    let mut volumes = mounts.filter_map(|mount| model["volumes"].get(mount["source"].as_str()?));
-    volumes.any(is_plain_volume)
+        .filter(|mount| !is_on_engine_disk(mount))
+        .filter_map(|mount| read_text(&mount["target"]));
+    let in_memory = items(&service["tmpfs"])
+        .chain([&service["tmpfs"]])
+        .filter_map(|entry| Some(read_text(entry)?.split(':').next()?.to_owned()));
+    mounts.chain(in_memory).chain(["/dev".into()]).collect()
 }

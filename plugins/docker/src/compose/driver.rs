@@ -1,6 +1,7 @@
 //! The driver. Whatever does not concern Compose is left to the driver `docker`.
 
 use std::net::IpAddr;
+use std::path::Path;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
@@ -266,11 +267,30 @@ impl Driver for Compose {
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
-        let service = cx.config::<Settings>().and_then(|it| it.service(cx)).ok()?;
-        (*fault == InsideFault::Signal && service.shares_host_processes).then(|| {
-            Error::unsupported("the service shares the processes of its host")
-                .hint("Remove `pid: host`.")
-        })
+        let settings: Settings = cx.config().ok()?;
+        let service = settings.service(cx).ok()?;
+        match fault {
+            InsideFault::Signal => service.shares_host_processes.then(|| {
+                Error::unsupported("the service shares the processes of its host")
+                    .hint("Remove `pid: host`.")
+            }),
+            InsideFault::Fill(path) => {
+                let mut mounts = service.other_file_systems;
+                if settings.policy(cx).ok()?.options.has_memory_volumes {
+                    mounts.extend(service.plain_volume_paths);
+                }
+                let is_mounted = mounts
+                    .iter()
+                    .any(|mount| Path::new(path).starts_with(mount));
+                (!is_mounted).then(|| {
+                    Error::unsupported(format!("{path} is on a disk of the host"))
+                        .hint(format!(
+                            "Give the service `tmpfs: [\"{path}:size=64m\"]`. For a named volume, write `volumes: memory` in `compose`."
+                        ))
+                        .hint("If the path leads through a link, write the real path.")
+                })
+            }
+        }
     }
 
     async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {

@@ -19,11 +19,21 @@ const SCRIPT_LIMIT: Duration = Duration::from_secs(60);
 impl FaultTarget<'_> {
     /// Runs a shell script as root, with `arguments` as `$1` and so on. Returns its standard output.
     pub async fn run_script(&self, script: &str, arguments: &[&str]) -> Result<String, Failure> {
+        self.run_script_as("root", script, arguments).await
+    }
+
+    /// Like [`Self::run_script`]. For a container, `user` can be `UID:GID`.
+    pub async fn run_script_as(
+        &self,
+        user: &str,
+        script: &str,
+        arguments: &[&str],
+    ) -> Result<String, Failure> {
         // On standard input, no pattern for processes finds it. Without `cat`, the shell would be
         // interactive on a terminal.
         let script = format!("set -- {}\n{script}\n", shell_words::join(arguments));
         let exec = Exec {
-            user: Some("root".into()),
+            user: Some(user.into()),
             ..Exec::new("cat | sh -s").stdin(script)
         };
         let runner = command::open_runner(&self.machine).await?;

@@ -405,7 +405,11 @@ impl<'a> Job<'a> {
             let member = self.members.of_suite(suite).ok_or_else(|| {
                 Failure::new(Cause::Internal, format!("{}: no member {suite}", step.text))
             })?;
-            member.must_live(&step.text).map(|()| member)
+            let lives = member.must_live(&step.text).map(|()| member);
+            lives.map_err(|failure| Failure {
+                hints: failure.hints,
+                ..Failure::refusal(failure.message)
+            })
         };
         let group = |group: &Vec<String>| group.iter().map(member).collect();
         step.groups.iter().map(group).collect()

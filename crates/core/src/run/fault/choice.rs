@@ -55,10 +55,10 @@ pub(in crate::run) async fn groups<'a>(
         groups[*index].extend(chosen);
     }
     if groups.iter().any(Vec::is_empty) {
-        return Err(Failure::new(
-            Cause::Verify,
-            format!("{}: no member is left to choose", step.text),
-        ));
+        return Err(Failure::refusal(format!(
+            "{}: no member is left to choose",
+            step.text
+        )));
     }
     let names: Vec<_> = groups
         .iter()
@@ -140,14 +140,11 @@ impl<'a> Chooser<'a> {
                             .as_bytes()
                     });
                     if all.len() < count {
-                        return Err(Failure::new(
-                            Cause::Verify,
-                            format!(
-                                "{}: {count} members are needed, and {} are left",
-                                self.step.text,
-                                all.len()
-                            ),
-                        ));
+                        return Err(Failure::refusal(format!(
+                            "{}: {count} members are needed, and {} are left",
+                            self.step.text,
+                            all.len()
+                        )));
                     }
                     all.truncate(count);
                     Ok(all)

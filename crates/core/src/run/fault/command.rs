@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::Exec;
+use banquet_sdk::{Exec, ExitStatus};
 
 use crate::event::Cause;
 use crate::matrix::TimeLimit;
@@ -13,6 +13,10 @@ use crate::run::members::ports::access::{Access, LocalCommand};
 use crate::run::members::ports::table::placeholder_ports;
 use crate::run::members::runner::Runner;
 
+/// The lines of `refuse` and `blame` in the scripts of faults.
+const REFUSAL: &str = "kitchen-refusal";
+const BLAME: &str = "kitchen-blame";
+
 /// Fails at once if the member is off or paused.
 pub(in crate::run) async fn open_runner(machine: &Machine<'_>) -> Result<Runner, Failure> {
     if let Some(broken) = machine.silenced_by() {
@@ -21,7 +25,7 @@ pub(in crate::run) async fn open_runner(machine: &Machine<'_>) -> Result<Runner,
             machine.instance().name,
             broken.step
         );
-        return Err(Failure::new(Cause::Verify, message));
+        return Err(Failure::refusal(message));
     }
     Runner::new(machine.job, Some(machine.member), machine.scope).await
 }
@@ -54,7 +58,8 @@ pub(in crate::run) async fn run_on_workstation(
     access.close(job, result).await
 }
 
-/// The standard output of a command that must succeed.
+/// The standard output of a command that must succeed. Its failure is that of the kitchen's means, unless
+/// it prints a line to say otherwise.
 pub(in crate::run) async fn ask(
     machine: &Machine<'_>,
     runner: &Runner,
@@ -62,11 +67,18 @@ pub(in crate::run) async fn ask(
     timeout: Duration,
 ) -> Result<String, Failure> {
     runner.ask(exec, timeout).await.map_err(|seen| {
-        // An exit code is the answer of the command, for example that the process to kill has crashed
-        // already. Another run of the same test does not help against that.
-        let cause = seen
+        let message = format!("{}: {}", machine.instance().name, seen.text);
+        let has_line = |wanted| seen.output.lines().any(|line| line == wanted);
+        let lacks_tool = seen
             .exit_code
-            .map_or(Cause::Infrastructure, |_| Cause::Verify);
-        Failure::new(cause, format!("{}: {}", machine.instance().name, seen.text))
+            .is_some_and(|code| ExitStatus(code).not_started());
+        let failure = if has_line(REFUSAL) || lacks_tool {
+            Failure::refusal(message)
+        } else if has_line(BLAME) {
+            Failure::new(Cause::Verify, message)
+        } else {
+            Failure::new(Cause::Infrastructure, message)
+        };
+        failure.with_exit_code(seen.exit_code)
     })
 }

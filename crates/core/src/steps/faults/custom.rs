@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::matrix::OwnFault;
+use crate::outcome::FailureKind;
 use crate::step::*;
 
 pub(crate) struct Custom {
@@ -65,6 +66,7 @@ impl Fault for Custom {
             .await;
         result.map_err(|failure| Failure {
             cause: Cause::Config,
+            kind: FailureKind::Ordinary,
             ..failure
         })
     }

@@ -85,7 +85,7 @@ impl Fault for Disk {
         };
         let name = &target.machine.instance().name;
         let message = format!("{name} does not run since `{}`", silence.step);
-        Err(Failure::new(Cause::Verify, message))
+        Err(Failure::refusal(message))
     }
 
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {

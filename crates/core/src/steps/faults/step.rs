@@ -55,7 +55,14 @@ impl Execute for FaultStep {
                 .set(&cx.step.text, &*self.fault, &groups, self.lasts)
                 .await
         };
-        setting.await.map_err(|failure| failure.of_driver(cx.step))
+        setting.await.map_err(|failure| {
+            // A machine can fail to start, but a fault that was not set answers no question.
+            if self.fault.lasts() && failure.cause != Cause::Verify {
+                failure
+            } else {
+                failure.of_driver(cx.step)
+            }
+        })
     }
 }
 

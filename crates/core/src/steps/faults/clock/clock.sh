@@ -1,5 +1,10 @@
 # shellcheck shell=sh disable=SC2154 # common.sh explains the variables.
 
+# The file of libfaketime, and the place of the fault's own files. A read-only container needs another one than /etc.
+offset_file=/etc/faketimerc
+! shares_kernel || offset_file=${FAKETIME_TIMESTAMP_FILE:-$offset_file}
+place=${offset_file%/*}
+
 # Prints the id of this boot, and the seconds by which the clock is ahead of the uptime and of the workstation.
 measure_clock() {
     date=$(date +%s) && read -r uptime _ </proc/uptime
@@ -15,19 +20,21 @@ clock() {
     if shares_kernel; then
         # The service may run as another user.
         umask 022
-        put='>/etc/faketimerc.new && mv /etc/faketimerc.new /etc/faketimerc'
+        touch "$place/$1" 2>/dev/null ||
+            refuse "root cannot write to $place: give the container the variable FAKETIME_TIMESTAMP_FILE=/dev/shm/faketimerc"
+        put=">'$offset_file.new' && mv '$offset_file.new' '$offset_file'"
         forth="echo $2 $put" back="echo +0 $put"
     else
         forth=$(jump_command "$2") back=$(jump_command "$((0 - $2))")
     fi
-    { cat /etc/faketimerc 2>/dev/null || echo +0; } >"/etc/$1" || exit
+    { cat "$offset_file" 2>/dev/null || echo +0; } >"$place/$1" || exit
     # A time service would correct the clock within seconds.
     if ! shares_kernel && [ "$(timedatectl show -p NTP --value 2>/dev/null)" = yes ]; then
-        : >"/etc/$1.ntp" && timedatectl set-ntp false || exit
+        : >"$place/$1.ntp" && timedatectl set-ntp false || exit
     fi
     # Each jump makes the measurements of other faults useless.
-    rm -f /etc/kitchen-fault-*.before
-    shares_kernel || [ "$3" != 0 ] || measure_clock >"/etc/$1.before"
+    rm -f "$place"/kitchen-fault-*.before
+    shares_kernel || [ "$3" != 0 ] || measure_clock >"$place/$1.before"
     eval "$forth" || exit
     confirm_clock "$@"
     [ "$3" = 0 ] || detach "$1" "echo x >&3; exec 3>&-; while sleep $3 && $back && sleep $3; do $forth; done" \
@@ -35,9 +42,9 @@ clock() {
 }
 
 confirm_clock() {
-    [ -s "/etc/$1.before" ] || return 0
+    [ -s "$place/$1.before" ] || return 0
     # shellcheck disable=SC2046 # Both measurements become arguments.
-    set -- "$2" $(cat "/etc/$1.before") $(measure_clock)
+    set -- "$2" $(cat "$place/$1.before") $(measure_clock)
     # The uptime is exact, but a boot resets it.
     if [ "$2" = "$5" ]; then lost=$(($1 - ($6 - $3))); else lost=$(($1 - ($7 - $4))); fi
     [ "$1" -gt 0 ] || lost=$((-lost))
@@ -46,14 +53,14 @@ confirm_clock() {
 }
 
 undo_clock() {
-    [ -e "/etc/$1" ] || return 0
+    [ -e "$place/$1" ] || return 0
     confirm_clock "$@"
     end_detached "$1"
     if shares_kernel; then
-        cat "/etc/$1" >/etc/faketimerc
+        cat "$place/$1" >"$offset_file"
     else
         date -s "@$now" 2>/dev/null || date -s "@$((${now%.*} + 1))"
     fi || exit
-    [ ! -e "/etc/$1.ntp" ] || timedatectl set-ntp true || exit
-    rm -f "/etc/$1" "/etc/$1.ntp" /etc/faketimerc.new /etc/kitchen-fault-*.before
+    [ ! -e "$place/$1.ntp" ] || timedatectl set-ntp true || exit
+    rm -f "$place/$1" "$place/$1.ntp" "$offset_file.new" "$place"/kitchen-fault-*.before
 }

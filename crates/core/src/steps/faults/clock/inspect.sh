@@ -22,7 +22,7 @@ lookup() {
 
 is_listed() { case ,$value, in *",${program##*/},"* | *",$name,"*) ;; *) return 1 ;; esac }
 
-is_other_file() { [ -f "root/$1" ] && [ "$(stat -Lc %d:%i "root/$1")" != "$(stat -Lc %d:%i /etc/faketimerc)" ]; }
+is_other_file() { [ -f "root/$1" ] && [ "$(stat -Lc %d:%i "root/$1")" != "$(stat -Lc %d:%i "${FAKETIME_TIMESTAMP_FILE:-/etc/faketimerc}")" ]; }
 
 # The search reads the whole file, so the workers of a service share one.
 is_go() {

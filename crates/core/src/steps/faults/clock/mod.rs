@@ -82,7 +82,7 @@ impl Fault for Clock {
         if let Some((reason, help)) = survey.find_obstacle() {
             let member = &target.machine.instance().name;
             let message = format!("{member} shares the clock of its host, and {reason}");
-            return Err(Failure::new(Cause::Verify, message).hint(help));
+            return Err(Failure::refusal(message).hint(help));
         }
         for (name, source) in survey.services() {
             if source == Source::HiddenSettings {

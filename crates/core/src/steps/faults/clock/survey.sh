@@ -8,7 +8,7 @@ list_listeners() {
         done
 }
 
-# Runs standard input with the user and group $1, or as root if no tool can switch.
+# Runs standard input with the user and group $1, or as the current user if that is 0:0 or no tool can switch.
 run_as() {
     if [ "$1" = 0:0 ]; then sh -s
     elif chroot --userspec="$1" / true </dev/null; then chroot --userspec="$1" / sh -s
@@ -18,19 +18,32 @@ run_as() {
     fi 2>/dev/null
 }
 
+# Inspects the processes $3… as the user $1. $2 is the `process` of the suite.
+inspect() {
+    runner=$1 pattern=$2 sockets=$(list_listeners)
+    shift 2
+    ids=$*
+    export pattern sockets ids
+    printf '%s' "$inspection" | run_as "$runner" || :
+}
+
 # Prints nothing on a machine with its own clock. $2 is the `process` of the suite, or empty.
 survey_clocks() {
     shares_kernel || return 0
     echo shared
     ! grep -qs libfaketime /etc/ld.so.preload || echo preloaded
-    pattern=$2 sockets=$(list_listeners)
-    export pattern sockets ids
     processes=$(for path in /proc/[0-9]*; do
         # With CAP_SYS_PTRACE, root can look into all of them.
         if [ -e "$path/exe" ]; then echo "0:0 $path"; else stat -c '%u:%g %n' "$path" 2>/dev/null; fi
     done)
     for owner in $(echo "$processes" | cut -d ' ' -f 1 | sort -u); do
         ids=$(echo "$processes" | grep "^$owner " | cut -d / -f 3)
-        printf '%s' "$inspection" | run_as "$owner" || :
+        # Root needs the capability SETUID to become another user.
+        if [ "$owner" != 0:0 ] && lacks_capability 7; then
+            # shellcheck disable=SC2086 # The ids become arguments.
+            later_as "$owner" inspect 0:0 "$2" $ids
+        else
+            inspect "$owner" "$2" "$ids"
+        fi
     done
 }

@@ -1,14 +1,30 @@
 # shellcheck shell=sh disable=SC2046 # The columns of df become arguments.
 
-fill() {
-    cd "$2" || exit
+# Calls the function $1 with the tag $2, the directory $3 and $4. Without the capability DAC_OVERRIDE, root
+# may not be able to use that directory, or even to see it, so its owner does.
+as_owner() {
+    path=$3 owner=0
+    if lacks_capability 1; then
+        require_tools stat
+        until owner=$(stat -Lc %u:%g "${path:-/}" 2>/dev/null) || [ -z "$path" ]; do path=${path%/*}; done
+    fi
+    case $owner in 0 | 0:*) "$@" ;; *) later_as "$owner" "$@" ;; esac
+}
+
+fill() { as_owner write_filler "$@"; }
+confirm_fill() { as_owner check_filler "$@"; }
+undo_fill() { as_owner remove_filler "$@"; }
+
+write_filler() {
+    require_tools df awk head tail
+    cd "$2" 2>/dev/null || refuse "$2 is not a directory"
     set -- "$1" "$3" $(df -PTk . | tail -n 1)
     case $3:$4 in
-    *:tmpfs | /dev/loop*) [ "$7" -le 1048576 ] || fail "$PWD has more than 1 GiB free: mount it with a smaller size" ;;
-    *) ! shares_kernel || fail "$PWD is on a disk of the host: mount a small tmpfs there" ;;
+    *:tmpfs | /dev/loop*) [ "$7" -le 1048576 ] || refuse "$PWD has more than 1 GiB free: mount it with a smaller size" ;;
+    *) ! shares_kernel || refuse "$PWD is on a disk of the host: mount a small tmpfs there" ;;
     esac
-    [ "$5" -gt 0 ] || fail "$PWD has no size limit, so it cannot be filled: mount it with a size"
-    error=$(touch ".$1" 2>&1) || fail "cannot fill $PWD (${error##*: }): name a directory that the service writes to"
+    [ "$5" -gt 0 ] || refuse "$PWD has no size limit, so it cannot be filled: mount it with a size"
+    error=$(touch ".$1" 2>&1) || refuse "cannot fill $PWD (${error##*: }): name a directory that the service writes to"
     [ "$2" = 0 ] || [ $(($7 * 1024)) -gt "$2" ] ||
         miss "$PWD had no more than $2 bytes free already" "Lower \`free\`."
     bytes=$(($7 * 1024 - $2))
@@ -59,13 +75,13 @@ has_room() (
     fallocate -l "$2" /proc/self/fd/3 || head -c "$2" /dev/zero >&3
 ) 2>/dev/null
 
-confirm_fill() {
+check_filler() {
     [ -e "$2/.$1" ] ||
         miss "the file that filled $2 was removed before the end" 'A restart empties a tmpfs, so fill it afterwards. If the service cleans the directory, name another one on that disk.'
 }
 
-undo_fill() {
-    confirm_fill "$@"
+remove_filler() {
+    check_filler "$@"
     # On a read-only disk, rm fails even without the file.
     [ ! -e "$2/.$1" ] || rm -f "$2/.$1"
 }

@@ -17,7 +17,7 @@ impl Declare for Fill {
     const FORM: Form = Form {
         meaning: "Fills a disk of members.",
         declared_keys: keys! {
-            /// A directory on the disk.
+            /// A directory on the disk. In a container or sandbox, it must be on a tmpfs or loop device with at most 1 GiB free.
             path: Titled("text", &NAMES);
             /// Bytes that stay free, such as `1MB`.
             free: TEXT_OR_NUMBER, default "0";

@@ -61,8 +61,9 @@ impl Fault for Resume {
                 target.text,
                 target.machine.instance().name
             );
-            return Err(Failure::new(Cause::Verify, message)
-                .hint("Only what a step `pause` froze can be resumed."));
+            return Err(
+                Failure::refusal(message).hint("Only what a step `pause` froze can be resumed.")
+            );
         }
         target.switch(Power::Resume).await
     }

@@ -62,7 +62,7 @@ impl Fault for Start {
         {
             let name = &target.machine.instance().name;
             let message = format!("{name} is not off, so it cannot start at a new address");
-            return Err(Failure::new(Cause::Verify, message)
+            return Err(Failure::refusal(message)
                 .hint("Stop or kill it first, or use `reboot` with `new_address`."));
         }
         Ok(())

@@ -15,6 +15,8 @@ use crate::step::*;
 const END_LIMIT: Duration = Duration::from_secs(50);
 /// QUIT ends some programs, and makes others print their threads.
 const QUIT_LIMIT: Duration = Duration::from_secs(2);
+/// The exit code after SIGKILL.
+const KILLED: i32 = 137;
 
 pub(crate) struct Signal {
     /// `None` means the `process` of the suite, or else the main process.
@@ -186,8 +188,9 @@ impl Signal {
             let message = format!(
                 "`process` matches `{name}`, the main process (PID 1) of {suite}, which its driver cannot pause"
             );
-            return Err(Failure::new(Cause::Verify, message)
-                .hint("Leave out `process` to pause the whole member."));
+            return Err(
+                Failure::refusal(message).hint("Leave out `process` to pause the whole member.")
+            );
         }
         self.call(target, "pause_others").await.map(drop)
     }
@@ -276,7 +279,14 @@ impl Signal {
             self.pattern_for(target.machine.instance(), false)?,
             &self.signal,
         ];
-        call_function(target, include_str!("signal.sh"), function, &arguments).await
+        let result = call_function(target, include_str!("signal.sh"), function, &arguments).await;
+        result.map_err(|mut failure| {
+            // The script ends with a container that has not survived the signal.
+            if failure.exit_code == Some(KILLED) {
+                failure.cause = Cause::Verify;
+            }
+            failure
+        })
     }
 }
 

@@ -68,29 +68,28 @@ request_pause_of_first() {
     : >"/dev/$1.first" || exit
     parent=$$
     while [ "$parent" != 1 ] && lives "$parent"; do :; done
-    [ "$parent" != 1 ] || fail "\`$2\` matches the main process (PID 1), through which the kitchen runs its commands: narrow \`process\`, or leave it out"
-    kill -0 1 2>/dev/null || fail "root may not signal \`$2\`: give the member the capability KILL"
+    [ "$parent" != 1 ] || refuse "\`$2\` matches the main process (PID 1), through which the kitchen runs its commands: narrow \`process\`, or leave it out"
     echo "first $(cat /proc/1/comm)"
 }
 
 # Process 1 may have forked until it stopped.
 pause_others() {
-    ids=1
-    await_effect "$@"
+    await_effect "$@" 1
     signal "$@"
 }
 
 signal() {
     case $(cat /proc/sys/kernel/random/boot_id)$(readlink /proc/self/ns/pid) in
-    "$boot$pids" | "${boot}pid:[4026531836]") fail 'the member shares the processes of the workstation' ;;
+    "$boot$pids" | "${boot}pid:[4026531836]") refuse 'the member shares the processes of the workstation' ;;
     esac
+    require_tools awk head tr
     [ "$3" != STOP ] || with_first=1
     found=$(matching "$2") || exit
     ids=${found#????}
     if [ -z "$ids" ]; then
         note=
         ! grep -qsxE -- "$2" /proc/1/comm || note=', apart from the main process (PID 1), which this step cannot signal'
-        fail "no process matches \`$2\`$note"
+        blame "no process matches \`$2\`$note"
     fi
     echo "${found%% *}" >"/dev/$1" || exit
     case $3 in
@@ -100,24 +99,63 @@ signal() {
         echo $ids >"/dev/$1.paused"
         ;;
     esac
-    case $(LC_ALL=C kill -s "$3" $ids 2>&1) in
-    *'not permitted'*) fail "root may not signal \`$2\`: give the member the capability KILL" ;;
+    send "${action:-strike}" "$@" $ids
+}
+
+# Calls the function $1 with the other arguments, of which $5… are processes. Without the capability KILL,
+# only their own users can signal them.
+send() {
+    lacks_capability 5 || { "$@"; return; }
+    sender=$1 tag=$2 pattern=$3 name=$4
+    shift 4
+    for owner in $(list_owners "$@" | cut -d ' ' -f 1 | sort -u); do
+        # shellcheck disable=SC2046 # The ids become arguments.
+        later_as "$owner" "$sender" "$tag" "$pattern" "$name" $(list_owners "$@" | grep "^$owner " | cut -d ' ' -f 2)
+    done
+}
+
+list_owners() {
+    for id; do awk -v id="$id" '$1 == "Uid:" { print $2, id }' "/proc/$id/status" 2>/dev/null; done
+}
+
+# Sends the signal $3 to the processes $4….
+deliver() {
+    pattern=$2 name=$3
+    shift 3
+    case $(LC_ALL=C kill -s "$name" "$@" 2>&1) in
+    *'not permitted'*) refuse "not even the user of \`$pattern\` may signal it" ;;
     esac
+}
+
+strike() {
+    deliver "$@"
     case $3 in HUP | USR? | QUIT) ;; *) await_effect "$@" ;; esac
 }
 
+# Waits for the effect of the signal $3 on the processes $4….
 await_effect() {
-    for id in $ids; do
-        while lives "$id" && [ "$3$state" != STOPT ]; do
-            [ "$(date +%s)" -lt "${end:=$(($(date +%s) + 50))}" ] || fail "\`$2\` still runs 50 seconds after SIG$3"
+    pattern=$2 name=$3
+    shift 3
+    for id; do
+        while lives "$id" && [ "$name$state" != STOPT ]; do
+            if [ "$(date +%s)" -ge "${end:=$(($(date +%s) + 50))}" ]; then
+                # No program can resist KILL and STOP.
+                case $name in KILL | STOP) outcome=fail ;; *) outcome=blame ;; esac
+                $outcome "\`$pattern\` still runs 50 seconds after SIG$name"
+            fi
             sleep 0.005
         done
     done
 }
 
 # If the container ends with the processes, this shell ends too, before it can succeed.
+strike_and_linger() {
+    strike "$@" && sleep 0.3
+}
+
 signal_and_linger() {
-    signal "$@" && sleep 0.3
+    action=strike_and_linger
+    signal "$@"
 }
 
 # Prints `start` if the service must be started. A command line that mentions its name is not the service.
@@ -126,10 +164,11 @@ undo_signal() {
     confirm_pause "$1"
     # Another pause of the same processes ends with this one.
     [ "$3" != STOP ] || rm -f /dev/kitchen-fault-*.paused
-    [ ! -e "/dev/$1.first" ] || { with_first=1 && kill -s CONT 1; }
+    [ ! -e "/dev/$1.first" ] || { with_first=1 && send deliver "$1" "$2" CONT 1; }
     found=$(matching "$2")
-    [ "$3" != STOP ] || kill -s CONT ${found#????} 2>/dev/null
-    case $found in "$(cat "/dev/$1") "*) forget_signal "$1" ;; *) echo start ;; esac
+    [ "$3" != STOP ] || send deliver "$1" "$2" CONT ${found#????}
+    case $found in "$(cat "/dev/$1") "*) ;; *) echo start && return ;; esac
+    if lacks_capability 5; then later_as root forget_signal "$1"; else forget_signal "$1"; fi
 }
 
 # The file stays until the service was started, so that the next command starts it if the kitchen is killed before.

@@ -4,6 +4,31 @@
 # and one call. `now` is the time of the workstation, `boot` the id of its kernel, and `pids` its
 # namespace of processes. $1 is a name for the fault's own files and processes.
 fail() { echo "$*" >&2; exit 1; }
+# The configuration or the image does not allow the fault.
+refuse() { echo kitchen-refusal; fail "$@"; }
+# The system under test has failed.
+blame() { echo kitchen-blame; fail "$@"; }
+
+require_tools() {
+    for tool; do command -v "$tool" >/dev/null || refuse "this fault needs $tool: add it to the image"; done
+}
+
+# Root of a hardened container is like any other user. $1 is the number of a capability, below 16.
+lacks_capability() {
+    while read -r key mask; do
+        [ "$key" != CapEff: ] || return $((0x${mask#"${mask%????}"} >> $1 & 1))
+    done </proc/self/status
+    return 1
+}
+
+# When this script has succeeded, the kitchen calls the function $2 with the other arguments as the user $1.
+# That call cannot ask for another.
+later_as() {
+    printf 'kitchen-call\t%s\t' "$1"
+    shift
+    for word; do printf "'%s' " "$(printf '%s\n' "$word" | sed "s/'/'\\\\''/g")"; done
+    echo
+}
 
 # Reports that the fault misses a part of its target. $1 is the reason, and $2 the remedy.
 miss() { printf 'kitchen-miss\t%s\t%s\n' "$1" "$2"; }
@@ -21,8 +46,8 @@ detach() {
         # Process 1 would inherit the group, so the kitchen starts it as a command of its own.
         printf 'kitchen-detach\t%s\t%s\n' "$code" "$3"
     else
-        command -v setsid >/dev/null || fail 'this needs setsid'
-        [ "$(setsid sh -c "$code" "$1" </dev/null &)" = x ] || fail "$3"
+        require_tools setsid
+        [ "$(setsid sh -c "$code" "$1" </dev/null &)" = x ] || refuse "$3"
     fi
 }
 

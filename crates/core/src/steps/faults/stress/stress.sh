@@ -2,6 +2,7 @@
 
 # $2 is the number of busy processes, and $3 that of bytes. dd keeps its buffer for as long as nobody reads it.
 stress() {
+    [ "$3" = 0 ] || require_tools dd head tr
     spin="n=0; while [ \$((n += 1)) -le $2 ]; do (exec 3>&-; while :; do :; done) & done; echo x >&3; exec 3>&-; wait"
     [ "$2" = 0 ] || detach "$1" "$spin" "cannot start $2 busy processes: lower \`cpu\`, or raise the member's limit of processes"
     # The reader ends if dd has failed, and answers when it has no children any more.
