@@ -13,7 +13,7 @@ kitchen:
 
 # compose: compose.yaml     # its services are suites: docs/reference/compose.md. Or, also on a platform:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
-# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct, volumes: memory}   # docs/reference/compose-copy.md
+# compose: {mounts: private, shared: [./reports], ports: publish, restart: until-healthy, health: direct, volumes: memory}   # docs/reference/compose-copy.md
 
 driver:
   name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, terraform, kubernetes, proxy, exec, dummy

@@ -67,7 +67,7 @@ pub trait MainProcess: Send + Sync {
     /// It must not contact a machine.
     fn has_main_process(&self, cx: &Context) -> bool;
 
-    /// Whether these settings leave its restart policy on at all times.
+    /// Whether it has a restart policy that stays on at all times.
     fn keeps_restart_policy(&self, _cx: &Context) -> bool {
         false
     }

@@ -12,6 +12,10 @@ use crate::{Context, Result, State, async_trait};
 /// The driver must then leave the judgement of an exit to that step.
 pub const AWAITED_EXIT: &str = "KITCHEN_AWAITS_EXIT";
 
+/// Set in the driver's [`Context::environment`] during an exploration. The restarts of its experiments add up, so the
+/// driver must not take their number for a crash loop.
+pub const IS_EXPLORATION: &str = "KITCHEN_IS_EXPLORATION";
+
 /// Set in the driver's [`Context::environment`] if the job has taken the host ports. Only then may the driver publish
 /// [its share](Publisher::Driver) of them.
 pub const HAS_HOST_PORTS: &str = "KITCHEN_HAS_HOST_PORTS";

@@ -130,7 +130,7 @@ fn policy_hides_no_exit_after_the_recovery() {
     project
         .kitchen("test --destroy=always")
         .exits(10)
-        .complains("exit code 143");
+        .prints("web exited with code 143");
 }
 
 #[test]

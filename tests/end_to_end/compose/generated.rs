@@ -7,10 +7,7 @@ use crate::support::{Project, require};
 fn generate(services: &str) -> Project {
     let project = Project::new().file("compose.yaml", &format!("{ANCHORS}{services}"));
     project.kitchen("init --compose").succeeds();
-    let text = project
-        .read("kitchen.yml")
-        .replace("40s", "10s")
-        .replace("max_restarts: 8", "max_restarts: 3");
+    let text = project.read("kitchen.yml").replace("40s", "10s");
     project.file("kitchen.yml", &text)
 }
 
@@ -51,7 +48,10 @@ fn crash_loop_ends_the_wait() {
     require("compose");
 
     let services = "services: {db: {<<: *base, restart: always, command: [sh, -c, 'mkdir /lock && exec sleep 999']}}";
-    generate(services)
+    let project = generate(services);
+    let text = project.read("kitchen.yml") + "driver: {max_restarts: 3}\n";
+    project
+        .file("kitchen.yml", &text)
         .kitchen("test")
         .exits(10)
         .complains("db crashes in a loop");

@@ -1,6 +1,6 @@
 //! Services are not machines.
 
-use super::{multisuite, project, with_steps};
+use super::{multisuite, project, with_keys, with_steps};
 use crate::support::require;
 
 /// Exits with 3 when it finds the file /crash, and removes that file first.
@@ -25,10 +25,21 @@ fn exit_fails_the_test_despite_a_restart_policy() {
         "{step: exec app, command: 'false', expect_failure: true}",
     ] {
         let project = with_steps(FRAGILE, &format!("{CRASH}\n{rest}"));
-        let ran = project.kitchen("test").exits(10);
-        ran.complains("the service app has ended with exit code 3")
-            .complains("out of luck");
+        let ran = project.kitchen("test --destroy=always").exits(10);
+        ran.prints("app exited with code 3")
+            .prints("no fault explains that");
     }
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn exit_fails_the_step_if_the_policy_lasts_until_healthy() {
+    require("compose");
+    with_keys("restart: until-healthy", FRAGILE, CRASH)
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .complains("the service app has ended with exit code 3")
+        .complains("out of luck");
 }
 
 #[test]
@@ -97,12 +108,8 @@ services:
     let project = with_steps(services, steps);
     project
         .kitchen("test")
-        .succeeds()
-        .prints("`kill seed` has no effect");
-    project
-        .kitchen("test --gate")
         .exits(10)
-        .prints("the service seed has already ended");
+        .prints("`kill seed` has no effect: the service seed has already ended");
 }
 
 #[test]
@@ -127,7 +134,7 @@ services:
          {is_cut_off}
          heal
          {answers}
-         {{step: kill pod, for: 100ms}}
+         reboot pod
          {answers}
          {{step: run, command: \"curl -fsS --noproxy '*' http://{{{{peers.web.ports.80}}}}/passwd\"}}"
     );
@@ -196,4 +203,33 @@ fn replica_can_join_later_and_leave() {
     with_steps("services: {web: {<<: *idle, scale: 2}}", steps)
         .kitchen("test")
         .succeeds();
+}
+
+#[test]
+#[ignore = "needs compose"]
+fn sidecar_stays_in_the_old_network_after_a_crash() {
+    require("compose");
+    let services = "
+services:
+  pod: {<<: *idle, restart: always}
+  web: {<<: *image, command: httpd -f -p 80 -h /etc, network_mode: 'service:pod'}
+  client: *idle";
+    let answers = "{step: wait client, command: wget -qO- http://pod/passwd}";
+    let is_refused = "{step: exec client, command: wget -qO- http://pod/passwd, expect_failure: {contains: refused}}";
+    let steps = format!(
+        "{answers}
+         {{step: kill pod, process: true}}
+         wait pod
+         {is_refused}
+         {{step: stop pod, for: 100ms}}
+         {answers}
+         {{step: kill pod, for: 100ms}}
+         {is_refused}
+         reboot pod
+         {answers}"
+    );
+    with_steps(services, &steps)
+        .kitchen("test")
+        .succeeds()
+        .prints("web stays in the network that pod had before its crash");
 }

@@ -40,7 +40,7 @@ fn units_that_fail_or_restart_are_a_weak_pass() {
     );
     project
         .kitchen(TEST)
-        .succeeds()
+        .exits(10)
         .prints("the unit loops.service of app failed with exit code 1 and restarted")
         .prints("the unit quits.service of app ended and restarted")
         .prints("the unit gives-up.service of app failed with exit code 3")
@@ -167,4 +167,39 @@ fn signal_without_an_end_excuses_only_the_first_death_of_its_unit() {
     .kitchen(GATE)
     .exits(10)
     .prints("warning[member-down]");
+}
+
+#[test]
+#[ignore = "needs docker-systemd"]
+fn command_excuses_a_crash_only_if_it_has_restarted_a_unit() {
+    let units = [
+        "worker -p Restart=always sh -c 'until rm /run/order; do sleep 0.1; done; exit 1'",
+        "db -p Restart=always sleep 999",
+    ];
+    let steps = |first| {
+        format!("sleep 2s, {{step: exec app, command: '{first}; touch /run/order; sleep 1'}}")
+    };
+    with_units(&units, &steps("true"))
+        .kitchen(TEST)
+        .exits(10)
+        .prints("the unit worker.service of app failed with exit code 1");
+    with_units(&units, &steps("systemctl restart db"))
+        .kitchen(GATE)
+        .succeeds();
+}
+
+#[test]
+#[ignore = "needs docker-systemd"]
+fn unit_that_quits_under_a_fault_fails() {
+    let project = with_units(
+        &[],
+        "{step: pause app, for: 4s}, sleep 2s, {step: exec app, command: id}",
+    );
+    let script = "printf '[Service]\\nExecStart=sleep 3\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/worker.service
+systemctl enable --now worker";
+    project
+        .file("units.sh", script)
+        .kitchen(TEST)
+        .exits(10)
+        .prints("the unit worker.service of app ended under a fault, and is still down");
 }

@@ -77,8 +77,8 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     empty: NAMES;
     /// With `publish`, the host ports of the file lead local commands to the cluster.
     ports: Either(&[Word("publish"), Word("none")]), default "publish";
-    /// With `keep`, restart policies stay on, and only an exit that no policy undoes fails the test.
-    restart: Either(&[Word("keep"), Word("until-healthy")]), default "until-healthy";
+    /// With `until-healthy`, a service loses its restart policy once it is healthy, so that every exit fails the test, even under a fault.
+    restart: Either(&[Word("keep"), Word("until-healthy")]), default "keep";
     /// With `direct`, a wait runs the health check itself, and does not wait for the engine's `interval`.
     health: Either(&[Word("direct"), Word("engine")]), default "engine";
     /// With `memory`, each named volume of the project holds 512 MiB in memory, so that `fill-volumes` can fill it.

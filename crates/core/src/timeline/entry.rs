@@ -73,6 +73,11 @@ pub enum Observed {
         member: String,
         owner: String,
     },
+    /// A member is a service of Compose, and has these instances in its `depends_on`.
+    Service {
+        member: String,
+        depends_on: Vec<String>,
+    },
     Check(Box<Check>),
     /// The attempt of this step has failed, so its checks prove nothing.
     Discarded {

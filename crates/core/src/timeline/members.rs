@@ -34,7 +34,7 @@ pub struct MemberChange {
     pub may_exit: bool,
     /// Whether that is only because they do not say that it must keep running.
     pub is_presumed_job: bool,
-    /// Whether its restart policy is on, or that of the owner of its network.
+    /// Whether it may restart because a step has started it, or the owner of its network, and it is not healthy yet.
     pub has_restart_policy: bool,
     /// Whether the kitchen has destroyed it.
     pub is_destroyed: bool,
@@ -69,6 +69,12 @@ impl Default for MemberChange {
 impl MemberChange {
     pub(crate) fn is_off(&self) -> bool {
         matches!(self.status, Status::Stopped | Status::Absent)
+    }
+
+    /// Whether it has ended by itself, and a restart policy is at work.
+    pub(crate) fn is_restart(&self) -> bool {
+        self.restarts > 0
+            && matches!(self.change, Change::Ended(ending) | Change::Restarted(ending) if ending != Some(Ending::Outside))
     }
 
     /// Whether it has ended like a job that has done its work.
@@ -125,7 +131,7 @@ pub enum Change {
     NotReady {
         /// Whether the steps have ended, and it has had time to recover.
         is_final: bool,
-        /// Whether it was started without waiting, and has not been `ready` since.
+        /// Whether it has restarted or was started without waiting, and has not been `ready` since.
         is_overdue: bool,
     },
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A service of systemd has failed, or has ended although it has a restart policy.
+/// A service of systemd has failed, or has ended although it is enabled or has a restart policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UnitEnd {
@@ -13,6 +13,8 @@ pub struct UnitEnd {
     /// The earliest moment at which it can have happened.
     pub since: u64,
     pub ending: UnitEnding,
+    /// The time since its start, in microseconds. 0 if it did not start, or there is no journal.
+    pub uptime: u64,
     pub was_restarted: bool,
     /// Whether systemd had been asked to stop it.
     pub was_stopping: bool,

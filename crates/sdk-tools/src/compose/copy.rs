@@ -16,7 +16,7 @@ pub struct CopyOptions {
     pub empty: Vec<String>,
     /// Whether host ports lead to the cluster. `ports: none` switches that off.
     pub publishes_ports: bool,
-    /// Whether restart policies stay on, as `restart: keep` asks.
+    /// Whether restart policies stay on. `restart: until-healthy` switches that off.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_restart_policies: bool,
     /// Whether a wait runs the health check itself, as `health: direct` asks.

@@ -10,11 +10,13 @@ use bollard::models::{ContainerInspectResponse, HealthStatusEnum, RestartPolicyN
 use tokio::time::Instant;
 
 use super::explain::StartError;
-use super::restart_policy;
+use super::{probe, restart_policy};
 use crate::containers::{boot, container, find};
 use crate::engine::client::Engine;
 
 const POLL: Duration = Duration::from_millis(100);
+/// More restarts before a service is ready are a crash loop. With the engine's growing pauses, they take half a minute.
+const START_RESTARTS: u32 = 8;
 
 /// A container, and what is expected of it.
 #[derive(Clone, Debug)]
@@ -32,6 +34,15 @@ struct Finding {
     /// Whether the health check has given up.
     is_unhealthy: bool,
     has_restart_policy: bool,
+    /// The number of its next restart, while it waits for that.
+    pending_restart: Option<u32>,
+}
+
+/// How long a wait bears with a service that restarts, if it has no `max_restarts`.
+#[derive(Clone, Copy)]
+enum Patience {
+    UntilRestart,
+    UntilSteady { max_restarts: u32 },
 }
 
 impl Subject {
@@ -46,6 +57,7 @@ impl Subject {
                 health: Health::Exited("has no container any more".into()),
                 is_unhealthy: false,
                 has_restart_policy: false,
+                pending_restart: None,
             });
         };
         let policy = found
@@ -55,7 +67,7 @@ impl Subject {
         let has_ended = container::has_ended(&found);
         // The engine calls a container unhealthy between two starts. Their number then decides.
         let is_restarting = container::is_restarting(&found);
-        let may_return = is_restarting && self.max_restarts.is_some();
+        let restarts = u32::try_from(found.restart_count.unwrap_or_default()).ok();
         Ok(Finding {
             health: if let Some(how) = self.describe_crash_loop(&found) {
                 Health::Exited(how)
@@ -65,11 +77,12 @@ impl Subject {
                 self.health_before_exit(&found)
             },
             is_unhealthy: !has_ended
-                && !may_return
+                && !is_restarting
                 && check_status(&found) == Some(HealthStatusEnum::UNHEALTHY),
             has_restart_policy: policy.is_some_and(|it| {
                 ![RestartPolicyNameEnum::NO, RestartPolicyNameEnum::EMPTY].contains(&it)
             }),
+            pending_restart: restarts.filter(|_| is_restarting),
         })
     }
 
@@ -121,9 +134,31 @@ impl Subject {
     }
 
     /// Returns when the service is ready, and fails when it cannot become ready any more.
-    async fn wait(&self, engine: &Engine, deadline: Instant) -> Result<Finding, StartError> {
+    async fn wait(
+        &self,
+        engine: &Engine,
+        deadline: Instant,
+        patience: Patience,
+    ) -> Result<Finding, StartError> {
         loop {
-            let finding = self.inspect(engine).await?;
+            let mut finding = self.inspect(engine).await?;
+            let restart = finding
+                .pending_restart
+                .filter(|_| self.max_restarts.is_none());
+            match (patience, restart, &finding.health) {
+                (Patience::UntilRestart, Some(_), _) => return Ok(finding),
+                (Patience::UntilSteady { max_restarts }, Some(count), Health::NotReady(how))
+                    if count > max_restarts =>
+                {
+                    let how = format!("{CRASH_LOOP}: it {how}, at restart {count}");
+                    let hint = "If it needs more attempts, raise `max_restarts` of its driver.";
+                    return Err(self.start_error(&how, Some(hint)));
+                }
+                (Patience::UntilSteady { .. }, _, Health::Ready) if self.keeps_policy => {
+                    finding.health = probe::await_uptime(engine, self).await?;
+                }
+                _ => {}
+            }
             if let Some(error) = self.failure(&finding) {
                 return Err(error);
             }
@@ -135,6 +170,22 @@ impl Subject {
                 _ => return Ok(finding),
             }
         }
+    }
+
+    /// For a service with a restart policy, when all others are ready.
+    async fn wait_until_steady(
+        &self,
+        engine: &Engine,
+        deadline: Instant,
+    ) -> Result<(), StartError> {
+        let earlier = self.inspect(engine).await?.pending_restart;
+        let max_restarts = START_RESTARTS.max(earlier.unwrap_or_default() + 1);
+        self.wait(engine, deadline, Patience::UntilSteady { max_restarts })
+            .await?;
+        if !self.allow_exit && !self.keeps_policy {
+            restart_policy::set(engine, &self.container, restart_policy::OFF).await?;
+        }
+        Ok(())
     }
 
     fn failure(&self, finding: &Finding) -> Option<StartError> {
@@ -185,20 +236,23 @@ fn last_probe(found: &ContainerInspectResponse) -> String {
     }
 }
 
-/// Waits until all `subjects` are ready, and then turns off their restart policies.
+/// Waits until all `subjects` are ready. A restart policy can be a service's way to wait for another one, so
+/// its restarts count only when the others are ready.
 pub async fn settle(
     engine: &Engine,
     subjects: &[Subject],
     deadline: Instant,
 ) -> Result<(), StartError> {
-    let findings = try_join_all(subjects.iter().map(|it| it.wait(engine, deadline))).await?;
-    let restarting = subjects.iter().zip(findings);
-    let restarting = restarting
-        .filter(|(it, finding)| finding.has_restart_policy && !it.allow_exit && !it.keeps_policy);
-    try_join_all(
-        restarting.map(|(it, _)| restart_policy::set(engine, &it.container, restart_policy::OFF)),
-    )
-    .await?;
+    let waits = subjects
+        .iter()
+        .map(|subject| subject.wait(engine, deadline, Patience::UntilRestart));
+    let findings = try_join_all(waits).await?;
+    let with_policy = subjects
+        .iter()
+        .zip(findings)
+        .filter(|(_, finding)| finding.has_restart_policy);
+    try_join_all(with_policy.map(|(subject, _)| subject.wait_until_steady(engine, deadline)))
+        .await?;
     Ok(())
 }
 

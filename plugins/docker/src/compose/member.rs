@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banquet_sdk::project_copy::IMAGE_PORTS;
+use banquet_sdk::project_copy::{IMAGE_PORTS, IS_EXPLORATION};
 use banquet_sdk::{Context, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS};
 use banquet_sdk_tools::compose::{Lifetime, Service};
 use bollard::models::ContainerInspectResponse;
@@ -25,6 +25,8 @@ const RESOURCES: &str = "compose_resources";
 const LIFETIME: &str = "compose_lifetime";
 /// The container comes from `recreate`, so its first start counts as a restart.
 pub const RECREATED: &str = "compose_recreated";
+/// The container was shut down in order, and has not been started since.
+pub const SHUT_DOWN: &str = "compose_shut_down";
 /// Anonymous volumes that a new container has taken over. The engine does not remove those with it.
 const INHERITED_VOLUMES: &str = "compose_volumes";
 
@@ -165,14 +167,14 @@ pub fn inherited_volumes(state: &State) -> Vec<String> {
 pub fn subject(cx: &Context, state: &State) -> Result<Subject> {
     let lifetime = state.get(LIFETIME).cloned().map(serde_json::from_value);
     let settings: Settings = cx.config()?;
-    let keeps_policy = settings.keeps_restart_policy(cx);
+    let is_exploration = cx.environment.get(IS_EXPLORATION).is_some();
     Ok(Subject {
         suite: cx.identity.suite.clone(),
         container: container_name(&cx.identity, &cx.identity.suite),
         lifetime: lifetime.and_then(Result::ok).unwrap_or(Lifetime::Unknown),
         allow_exit: settings.allows_exit(cx),
-        keeps_policy,
-        max_restarts: settings.max_restarts.filter(|_| !keeps_policy),
+        keeps_policy: settings.keeps_restart_policy(cx),
+        max_restarts: settings.max_restarts.filter(|_| !is_exploration),
     })
 }
 
@@ -183,6 +185,7 @@ pub fn forget(state: &mut State) -> Result<()> {
         SERVICE_ADDRESSES,
         LIFETIME,
         RECREATED,
+        SHUT_DOWN,
         INHERITED_VOLUMES,
         NETWORK_OWNER,
         UNPUBLISHED_PORTS,

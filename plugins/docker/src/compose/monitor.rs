@@ -18,7 +18,7 @@ impl Monitor for ServiceMonitor {
         let mut reading = self.0.read(&docker_context(cx), state).await?;
         let is_finished_job =
             service.lifetime != Lifetime::Server && reading.ending == Some(Ending::Exit(0));
-        reading.may_exit = service.allow_exit || service.keeps_policy || is_finished_job;
+        reading.may_exit = service.allow_exit || is_finished_job;
         reading.is_presumed_job =
             is_finished_job && service.lifetime == Lifetime::Unknown && !service.allow_exit;
         Ok(reading)

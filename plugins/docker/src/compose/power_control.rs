@@ -83,10 +83,12 @@ impl Compose {
     async fn stop_container(
         &self,
         cx: &Context,
-        state: &State,
+        state: &mut State,
         limit: Option<Duration>,
     ) -> Result<Option<Shutdown>> {
         let switcher = self.switcher(cx, state).await?;
+        state.set(member::SHUT_DOWN, true);
+        state.checkpoint()?;
         let stopping = async {
             Hooks::read(&switcher.engine, cx)?.run_pre_stop().await?;
             switcher.shut_down(false, limit).await
@@ -122,8 +124,7 @@ impl MainProcess for Compose {
     }
 
     fn keeps_restart_policy(&self, cx: &Context) -> bool {
-        cx.config::<super::settings::Settings>()
-            .is_ok_and(|it| it.keeps_restart_policy(cx))
+        restart_policy::is_kept(cx).unwrap_or(false)
     }
 
     async fn possible_addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {

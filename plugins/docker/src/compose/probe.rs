@@ -94,6 +94,14 @@ pub async fn required_uptime(engine: &Engine, subject: &Subject) -> Result<Durat
     Ok(check.map_or(STABLE, |_| Duration::ZERO))
 }
 
+/// Gives a new service without a health check the time in which it must stay up. Returns its health then.
+pub async fn await_uptime(engine: &Engine, subject: &Subject) -> Result<Health> {
+    if required_uptime(engine, subject).await?.is_zero() {
+        return Ok(Health::Ready);
+    }
+    confirm(engine, subject, true).await
+}
+
 /// The health check of the file or of the image, as the engine runs it.
 pub fn check_command(config: &ContainerConfig) -> Option<Vec<String>> {
     let (kind, words) = config.healthcheck.as_ref()?.test.as_ref()?.split_first()?;

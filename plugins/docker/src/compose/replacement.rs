@@ -20,7 +20,7 @@ use crate::power::{placeholders, switcher};
 
 const FORCE: &str = "--force-recreate";
 
-/// The kitchen waits for its health, and then turns its restart policy off.
+/// It does not wait for the health of the new container.
 pub async fn recreate(
     stack: &Stack<'_>,
     shared: &Shared,
@@ -44,6 +44,7 @@ pub async fn recreate(
     }
     release_fixed_addresses(engine, cx, service, state).await?;
     state.set(member::RECREATED, true);
+    state.remove(member::SHUT_DOWN);
     replace::begin(state)?;
     let turn = switcher::prepare_start(shared, cx).await?;
     let options: &[&str] = match fate {

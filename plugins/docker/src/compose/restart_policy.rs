@@ -1,4 +1,4 @@
-//! The restart policy of a service. It would hide an exit, so it is on only until the service is
+//! The restart policy of a service. With `restart: until-healthy`, it is on only until the service is
 //! ready, and when a step asks for it.
 
 use banquet_sdk::{Context, Result};
@@ -14,10 +14,20 @@ use crate::engine::client::Engine;
 type Policy = (Name, i64);
 pub const OFF: Policy = (Name::NO, 0);
 
+/// Whether the service has a policy, and `restart: until-healthy` does not switch it off.
+pub fn is_kept(cx: &Context) -> Result<bool> {
+    Ok(cx.config::<Settings>()?.keeps_restart_policy(cx) && read_defined(cx)? != OFF)
+}
+
+fn read_defined(cx: &Context) -> Result<Policy> {
+    let model = read_file(cx)?.unwrap_or_default();
+    Ok(read(&model["services"][&cx.identity.suite]))
+}
+
 /// A service with `allow_exit` or `restart: keep` always keeps its policy.
 pub async fn allow(engine: &Engine, cx: &Context, is_allowed: bool) -> Result<()> {
     let suite = &cx.identity.suite;
-    let defined = read(&read_file(cx)?.unwrap_or_default()["services"][suite]);
+    let defined = read_defined(cx)?;
     let settings: Settings = cx.config()?;
     if defined == OFF || settings.allows_exit(cx) || settings.keeps_restart_policy(cx) {
         return Ok(());

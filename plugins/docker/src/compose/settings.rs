@@ -22,7 +22,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(600);
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Settings {
-    /// The service may exit without failing the test, and keeps its `restart` policy.
+    /// The service may exit or restart without failing the test.
     allow_exit: bool,
     /// A service that its policy restarts more often than this crashes in a loop. That ends a wait
     /// for it, and fails the test; default: no limit.

@@ -77,12 +77,19 @@ impl Compose {
         cx: &Context,
         state: &mut State,
     ) -> Result<()> {
-        self.restart_sidecars(engine, cx).await?;
+        let is_orderly = state.remove(member::SHUT_DOWN).is_some();
+        self.restart_sidecars(engine, cx, is_orderly).await?;
         member::record_addresses(engine, self.services.reach(), cx, state).await
     }
 
     /// A container that shares the network stack of another keeps the old one if that restarts.
-    async fn restart_sidecars(&self, engine: &Engine, cx: &Context) -> Result<()> {
+    /// `docker compose restart` restarts it too, but nothing does after a crash.
+    async fn restart_sidecars(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        is_orderly: bool,
+    ) -> Result<()> {
         let model = read_file(cx)?.unwrap_or_default();
         for sidecar in names::sidecars(&model, &cx.identity.suite) {
             let name = container_name(&cx.identity, sidecar);
@@ -93,7 +100,13 @@ impl Compose {
                 container::status(&found) == Status::Running
                     && read_start_time(&found) < read_start_time(&owner)
             });
-            if has_old_network {
+            if has_old_network && !is_orderly {
+                let suite = &cx.identity.suite;
+                cx.note(format!(
+                    "{sidecar} stays in the network that {suite} had before its crash, as with plain Docker"
+                ))
+                .await;
+            } else if has_old_network {
                 cx.note(format!("restarting {sidecar}, which shares its network"))
                     .await;
                 let hooks = Hooks::of_member(engine, cx, &model, sidecar);

@@ -17,9 +17,6 @@ It asks health checks and ports. To run your own tests too, add `{step: run, com
 `kitchen explore` tries many more faults by itself.
 `kitchen plan` prints the steps, and `kitchen help steps` lists all that you can write.";
 
-/// With the growing pauses of Docker, they take about half a minute.
-const MAX_RESTARTS: u32 = 8;
-
 /// Without `files`, it takes those that Compose would.
 pub fn kitchen_yml(files: &[String], root: &Path) -> Result<String, CliError> {
     let mut project = Project {
@@ -84,16 +81,6 @@ fn render(project: &Project, outline: &Outline) -> String {
             .iter()
             .filter(|it| !is_job(it) && !it.members.is_empty()),
     );
-    if services.iter().any(|it| it.restarts) {
-        text += "\n# These have a restart policy. Remove an entry to fail the test if its service exits.\nsuites:\n";
-    }
-    for service in services.iter().filter(|it| it.restarts) {
-        let name = quote(&service.name);
-        let _ = writeln!(
-            text,
-            "- {{name: {name}, driver: {{allow_exit: true, max_restarts: {MAX_RESTARTS}}}}}"
-        );
-    }
     let is_taken = |name: &String| outline.service_of(name).is_some();
     let mut names =
         std::iter::successors(Some("recovery".to_owned()), |it| Some(format!("{it}-test")));
@@ -185,12 +172,7 @@ mod tests {
             text.starts_with("compose:\n  files: [\"my stack.yml\"]\n"),
             "{text}"
         );
-        assert_eq!(
-            text.matches("{name: \"no\", driver: {allow_exit: true, max_restarts: 8}}")
-                .count(),
-            1,
-            "{text}"
-        );
+        assert!(!text.contains("allow_exit"), "{text}");
         assert!(
             text.contains("kill no-1,") && text.contains("kill no-2,"),
             "{text}"

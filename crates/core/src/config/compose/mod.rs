@@ -83,6 +83,7 @@ fn read_variants(
         let (mut project, mut copy) = (Project::default(), CopyOptions::default());
         copy.has_private_mounts = true;
         copy.publishes_ports = true;
+        copy.keeps_restart_policies = true;
         for level in [common, own].into_iter().flatten() {
             key::apply(&mut project, &mut copy, level, sources)?;
         }

@@ -145,11 +145,11 @@ impl CrashService<'_> {
         }
         let _busy = job.exclude_actions(member).await;
         job.ledger.replace_damage(entry.id, entry.stored.what)?;
-        main.track(&crashed.id);
+        main.expect_restarts(&crashed.id);
         main.catch_up().await.map(drop)
     }
 
-    /// Turns the restart policy off, and starts the member if it is down. Returns whether the
+    /// Ends the time in which restarts are expected, and starts the member if it is down. Returns whether the
     /// processes that got the signal are known to be gone.
     pub async fn recover(&self) -> Result<bool, Failure> {
         let (main, services) = (&self.main, &self.main.job.services);
@@ -159,8 +159,9 @@ impl CrashService<'_> {
             .ledger_entry()
             .is_some_and(|it| services.is_crash(it.id));
         if self.target.may_restart && first.phase != Phase::Running {
-            main.track(&first.id);
-            if main.wait_for_policy(&first).await?.phase == Phase::Ended {
+            main.expect_restarts(&first.id);
+            // If its policy has given up after the crash, it would stay down in production too.
+            if main.wait_for_policy(&first).await?.phase == Phase::Ended && !has_crashed {
                 let message = format!(
                     "{} has ended since `{}`: it is started again",
                     main.suite(),

@@ -10,6 +10,7 @@ use crate::run::engine::context::quiet_context;
 use crate::run::fault::restarts;
 use crate::run::mutex::locked;
 use crate::run::services::health::{may_be_down, observe_health, service_driver};
+use crate::run::services::policies::track_kept_policy;
 
 impl<'a> Machine<'a> {
     /// If it is a service: its driver, and a context for that which prints nothing.
@@ -23,12 +24,7 @@ impl<'a> Machine<'a> {
     /// Fails if this or another service has exited.
     pub async fn service_health(&self) -> Result<Health, Failure> {
         // A step that has started the service waits for its health next.
-        Box::pin(restarts::track_kept_policy(
-            self.job,
-            self.member,
-            self.scope,
-        ))
-        .await;
+        Box::pin(track_kept_policy(self.job, self.member)).await;
         let health = observe_health(self.job, self.member).await?;
         self.job.services.check_exits().map(|()| health)
     }

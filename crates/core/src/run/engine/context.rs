@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::project_copy::{AWAITED_EXIT, HAS_HOST_PORTS};
+use banquet_sdk::project_copy::{AWAITED_EXIT, HAS_HOST_PORTS, IS_EXPLORATION};
 use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::shell::{ERREXIT_VARIABLE, GATE_VARIABLE};
@@ -179,6 +179,9 @@ fn learn_module_secrets(job: &Job<'_>, work: &Work, driver: &Context) {
 fn add_service_variables(job: &Job<'_>, cx: &mut Context) {
     if job.services.is_exit_awaited(&cx.identity.suite) {
         cx.environment.insert(AWAITED_EXIT, "1");
+    }
+    if job.run.control.is_exploration() {
+        cx.environment.insert(IS_EXPLORATION, "1");
     }
     if job.ports.has_host_ports() {
         cx.environment.insert(HAS_HOST_PORTS, "1");

@@ -10,6 +10,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::Member;
+use crate::run::services::policies::may_lack_rules;
 
 pub(super) async fn report_restored(
     job: &Job<'_>,
@@ -57,9 +58,10 @@ pub(super) async fn list_flushed(
             .any(|it| matches!(it, banquet_sdk::Filter::Limit(..)));
         has_limit || needs_filter(&derive_rules_with(&rules.links, &[], &rules.peer_rules))
     });
-    let is_restarting =
-        || job.ledger.silenced(name).is_some() || job.services.may_restart(&member.instance.suite);
-    if faults.is_empty() || lacks_filter(job, member, scope).await != Some(true) || is_restarting()
+    if faults.is_empty()
+        || lacks_filter(job, member, scope).await != Some(true)
+        || job.ledger.silenced(name).is_some()
+        || may_lack_rules(job, member).await
     {
         return Vec::new();
     }

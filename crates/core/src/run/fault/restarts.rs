@@ -1,8 +1,7 @@
-//! Follows members that their restart policy starts again. A service's policy is on from a crash, a
-//! `recreate` or a `start` that does not wait, until the service has been found healthy. With
-//! `restart: keep` it is always on.
+//! Follows members that their restart policy starts again. A service is *starting* from a crash, a
+//! `recreate` or a `start` that does not wait, until it has been found healthy. Its restarts are then
+//! expected, and with `restart: until-healthy` its policy is on only in that time.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::Context;
@@ -108,14 +107,19 @@ impl<'a> Restartable<'a> {
             .await?)
     }
 
+    /// Like [`Self::track`], for a member that is starting.
+    pub fn expect_restarts(&self, known: &str) {
+        self.job.services.set_starting(self.suite(), true);
+        self.track(known);
+    }
+
     /// From now on, [`Self::catch_up`] acts on every launch but `known`.
     pub fn track(&self, known: &str) {
-        let known = Arc::new(tokio::sync::Mutex::new(known.to_owned()));
-        locked(&self.job.services.restarting).insert(self.suite().into(), known);
+        self.job.services.follow(self.suite(), known);
     }
 
     pub async fn turn_policy_off(&self) -> Result<(), Failure> {
-        locked(&self.job.services.restarting).remove(self.suite());
+        self.job.services.stop_following(self.suite());
         self.allow_restarts(false).await
     }
 
@@ -132,8 +136,6 @@ impl<'a> Restartable<'a> {
         if launch.phase != Phase::Running || launch.id == *known {
             return Ok(false);
         }
-        // It restarts the services that share its network.
-        let _excuse = self.job.services.excuse(self.suite());
         if let Err(failure) = Box::pin(self.rejoin()).await {
             // It may have ended again, which the engine notices a little later.
             let now = self
@@ -164,6 +166,11 @@ impl<'a> Restartable<'a> {
             late_gossip(job, scope).await?;
         }
         sites::notify_of_boot(job, member, scope).await?;
+        if member.instance.service.start.is_empty() {
+            return Ok(());
+        }
+        // The verdict would take a restart that it learns of later for an effect of these commands.
+        checkpoints::read_members(job).await;
         service::start(job, member, scope).await
     }
 }
@@ -194,7 +201,7 @@ pub(super) async fn with_policy(
     };
     service.allow_restarts(true).await?;
     let _excuse = job.services.excuse(service.suite());
-    service.track(&service.launch().await?.id);
+    service.expect_restarts(&service.launch().await?.id);
     starting.await?;
     service.track(&service.launch().await?.id);
     // It may have restarted since it got its rules.
@@ -210,23 +217,9 @@ pub(in crate::run) async fn track_new_service(
     if is_service(job, member)
         && let Some(service) = Restartable::find(job, member, scope).await
     {
-        service.track(&service.launch().await?.id);
+        service.expect_restarts(&service.launch().await?.id);
     }
     Ok(())
-}
-
-/// Follows a service whose policy is always on, unless a step follows it already.
-pub(in crate::run) async fn track_kept_policy(job: &Job<'_>, member: &Member, scope: &Scope) {
-    let is_untracked =
-        || !job.services.may_restart(&member.instance.suite) && !may_be_down(job, member);
-    if is_untracked()
-        && let Some(service) = Restartable::find(job, member, scope).await
-        && service.driver.keeps_restart_policy(&service.cx)
-        && let Ok(launch) = service.launch().await
-        && is_untracked()
-    {
-        service.track(&launch.id);
-    }
 }
 
 /// Before a step switches the member off. That step reports any problem of the driver.
@@ -236,7 +229,7 @@ pub(super) async fn end_before_power_off(job: &Job<'_>, member: &Member, scope: 
     }
 }
 
-/// From now on, an exit of the service fails the test again.
+/// From now on, an exit of the service needs an explanation again.
 pub(in crate::run) async fn end_when_healthy(
     job: &Job<'_>,
     member: &Member,
@@ -246,10 +239,17 @@ pub(in crate::run) async fn end_when_healthy(
         return Ok(());
     };
     service.catch_up().await?;
+    if !job.services.is_starting(service.suite()) {
+        return Ok(());
+    }
     // The monitor must see the restarts while they are still expected.
     checkpoints::delimit_fault(job).await;
     // Another step may have begun the next crash.
-    if may_be_down(job, member) || service.driver.keeps_restart_policy(&service.cx) {
+    if may_be_down(job, member) {
+        return Ok(());
+    }
+    if service.driver.keeps_restart_policy(&service.cx) {
+        job.services.set_starting(service.suite(), false);
         return Ok(());
     }
     service.turn_policy_off().await

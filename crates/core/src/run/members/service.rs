@@ -17,6 +17,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::monitor::checkpoints;
 use crate::run::observers::observe::{blame_timeout, observe};
 use crate::run::services::health::is_service;
+use crate::run::services::policies::track_kept_policy;
 use crate::verdict::rules::Timing;
 
 /// A service that a converge has started gets this long to become `ready`, before `start` runs.
@@ -73,6 +74,7 @@ pub(crate) async fn start_unless_running(
 
 /// Waits until `ready` holds, unless the member is off or paused.
 pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
+    Box::pin(track_kept_policy(job, member)).await;
     let Some(step) = job.task.services.ready(&member.instance) else {
         return Ok(());
     };

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use banquet_sdk::Placement;
 use banquet_sdk::link_control::Effect;
 use banquet_sdk::monitor::Effort;
+use banquet_sdk::{Placement, Services};
 use futures::FutureExt;
 
 use super::cause::print_logs_for_exploration;
@@ -18,12 +18,13 @@ use crate::outcome::Failure;
 use crate::plan::tree::{Step, StepNode};
 use crate::plan::{Command, DestroyPolicy, Persistence, Request, Subject};
 use crate::run::api::traits::Fault;
+use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::PeerSet;
 use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
-use crate::run::services::health::is_service;
+use crate::run::services::health::{is_service, service_driver};
 use crate::state::{Impact, Site};
 use crate::timeline::Observed;
 use crate::timeline::members::{Harm, Means};
@@ -104,6 +105,7 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
         } else {
             (Faults::None, Effort::Low)
         };
+    record_services(job);
     open_monitors(job, effort).await;
     monitor.tracks().faults = faults;
     monitor.started.cancel();
@@ -123,6 +125,23 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
         {
             record_ready(job, member);
         }
+    }
+}
+
+fn record_services(job: &Job<'_>) {
+    for member in job.members.iter() {
+        let Some(driver) = service_driver(job, member).and_then(Services::as_releases) else {
+            continue;
+        };
+        let suites = driver.list_dependencies(&quiet_context(job, member));
+        let needed = suites
+            .iter()
+            .filter_map(|suite| job.members.of_suite(suite));
+        let observed = Observed::Service {
+            member: member.instance.name.clone(),
+            depends_on: needed.map(|other| other.instance.name.clone()).collect(),
+        };
+        job.record(&[], observed);
     }
 }
 

@@ -11,7 +11,7 @@ const MAX_PORTS: usize = 256;
 
 #[derive(Default)]
 pub(super) struct MemberTrack {
-    /// It was started without waiting, and has not been `ready` since.
+    /// It has restarted or was started without waiting, and has not been `ready` since.
     pub is_unawaited: bool,
     /// `None` until `ready` has held once.
     pub ready: Option<bool>,

@@ -121,9 +121,9 @@ async fn sample(job: &Job<'_>, depth: Depth) {
     }
 }
 
-/// The instances that a restart policy may start again.
+/// The instances whose restarts are expected.
 fn list_restarting<'a>(job: &'a Job<'_>) -> HashSet<&'a str> {
-    let has_policy = |member: &Member| job.services.may_restart(&member.instance.suite);
+    let has_policy = |member: &Member| job.services.is_starting(&member.instance.suite);
     let restarting = job
         .members
         .iter()
@@ -304,6 +304,7 @@ fn record_changes(
             is_destroyed: !member.lives(),
             ..track.describe(name, change)
         };
+        track.is_unawaited |= state.is_restart() && !state.may_exit;
         job.record(&tracks.step, Observed::Member(state));
     }
 }

@@ -68,15 +68,16 @@ pub(super) fn parse(output: &str) -> Option<UnitReport> {
     }
     // Many services start on demand, and end when they are idle.
     let is_meant_to_last = |unit: &str| {
-        let policy = units
-            .get(unit)
-            .and_then(|properties| properties.get("Restart"));
-        policy.is_some_and(|policy| *policy != "no")
+        units.get(unit).is_some_and(|properties| {
+            let has_policy = properties
+                .get("Restart")
+                .is_some_and(|policy| *policy != "no");
+            let state = properties.get("UnitFileState");
+            has_policy || state.is_some_and(|state| state.starts_with("enabled"))
+        })
     };
     report.ends.retain(|(_, end)| {
-        end.ending != UnitEnding::Clean
-            || end.was_restarted
-            || (!end.was_stopping && is_meant_to_last(&end.unit))
+        end.ending != UnitEnding::Clean || end.was_restarted || is_meant_to_last(&end.unit)
     });
     for (unit, properties) in &units {
         let is_down = matches!(
@@ -153,6 +154,7 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
     // The journal spreads one end over several records, which are collected here.
     let mut pending: HashMap<String, UnitEnd> = HashMap::new();
     let mut timed = HashSet::new();
+    let mut started_at = HashMap::new();
     for record in output.lines().filter_map(|line| line.parse::<Value>().ok()) {
         let field = |name: &str| record[name].as_str().unwrap_or_default();
         let unit = field("UNIT");
@@ -164,10 +166,13 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
         if !unit.ends_with(".service") {
             continue;
         }
-        let at = field("__REALTIME_TIMESTAMP").parse().unwrap_or_default();
+        let at: u64 = field("__REALTIME_TIMESTAMP").parse().unwrap_or_default();
         let next = pending.entry(unit.into()).or_default();
         match field("MESSAGE_ID") {
-            STARTED => next.was_stopping = false,
+            STARTED => {
+                next.was_stopping = false;
+                started_at.insert(unit.to_owned(), at);
+            }
             STOPPING => next.was_stopping = true,
             PROCESS_EXIT => {
                 let status = field("EXIT_STATUS").parse().unwrap_or_default();
@@ -197,6 +202,7 @@ fn read_journal(output: &str) -> Vec<(u64, UnitEnd)> {
                         unit: unit.into(),
                         since: at,
                         ending,
+                        uptime: at.saturating_sub(started_at.remove(unit).unwrap_or(at)),
                         is_job: timed.contains(unit),
                         ..std::mem::take(next)
                     },

@@ -16,5 +16,5 @@ echo
 systemctl show -p FinishTimestamp || exit
 echo
 systemctl show --all '*.service' -p Id -p Type -p Restart -p TriggeredBy -p ActiveState -p SubState -p NRestarts \
-    -p InactiveEnterTimestamp -p ActiveExitTimestamp -p ExecMainCode -p ExecMainStatus || exit
+    -p UnitFileState -p InactiveEnterTimestamp -p ActiveExitTimestamp -p ExecMainCode -p ExecMainStatus || exit
 date +Now=%s.%N

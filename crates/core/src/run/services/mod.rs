@@ -6,6 +6,7 @@ pub(crate) mod faults;
 pub(crate) mod health;
 pub(crate) mod names;
 pub(crate) mod output;
+pub(crate) mod policies;
 pub(crate) mod ports;
 pub(crate) mod project_copy;
 pub(crate) mod table;

@@ -11,6 +11,7 @@ use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
 
 use super::health::{is_service, learn_secrets, may_be_down, observe_health, service_driver};
+use super::policies::track_kept_policy;
 use super::table::ServiceTable;
 use crate::event::EventKind;
 use crate::outcome::Failure;
@@ -76,8 +77,7 @@ impl Reader<'_> {
     /// Never returns. Errors are left to the steps, which meet them too.
     async fn follow(&mut self) {
         self.announce().await;
-        let scope = Scope::new(&self.job.run.stop.now);
-        Box::pin(restarts::track_kept_policy(self.job, self.member, &scope)).await;
+        Box::pin(track_kept_policy(self.job, self.member)).await;
         loop {
             let _ = self.read(true).await;
             let mut is_finished_job = false;

@@ -50,6 +50,8 @@ struct Facts {
     ended: HashSet<String>,
     /// Being updated, or their last update has failed.
     updating: HashSet<String>,
+    /// Started by a step or after its crash, and not found healthy since.
+    starting: HashSet<String>,
     /// Each [`Excuse`] holds a reference.
     excuses: HashMap<String, Arc<()>>,
     first_exit: Option<Failure>,
@@ -72,7 +74,7 @@ impl ServiceTable {
     }
 
     pub fn mark_new(&self, suite: &str) {
-        locked(&self.restarting).remove(suite);
+        self.stop_following(suite);
         let mut facts = locked(&self.facts);
         facts.new.insert(suite.into());
         facts.ended.remove(suite);
@@ -93,7 +95,7 @@ impl ServiceTable {
 
     pub fn set_updating(&self, suite: &str, is_updating: bool) {
         // An update sets the restart policy itself.
-        locked(&self.restarting).remove(suite);
+        self.stop_following(suite);
         set_member(&mut locked(&self.facts).updating, suite, is_updating);
     }
 
@@ -125,6 +127,25 @@ impl ServiceTable {
 
     pub fn may_restart(&self, suite: &str) -> bool {
         locked(&self.restarting).contains_key(suite)
+    }
+
+    /// `known` is the id of the last launch that the job has dealt with.
+    pub fn follow(&self, suite: &str, known: &str) {
+        let known = Arc::new(tokio::sync::Mutex::new(known.to_owned()));
+        locked(&self.restarting).insert(suite.into(), known);
+    }
+
+    pub fn stop_following(&self, suite: &str) {
+        locked(&self.restarting).remove(suite);
+        self.set_starting(suite, false);
+    }
+
+    pub fn set_starting(&self, suite: &str, is_starting: bool) {
+        set_member(&mut locked(&self.facts).starting, suite, is_starting);
+    }
+
+    pub fn is_starting(&self, suite: &str) -> bool {
+        locked(&self.facts).starting.contains(suite)
     }
 
     pub fn is_crash(&self, fault: u64) -> bool {

@@ -119,8 +119,14 @@ async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
         return Ok(Health::Ready);
     };
     let state = machine.member.state();
-    // Without a health check, the confirmation only waits.
-    if machine.scope.is_single_probe && !services.required_uptime(&cx, &state).await?.is_zero() {
+    let remaining_time = || {
+        let deadline = machine.scope.deadline;
+        deadline.map_or(Duration::MAX, |end| end - Instant::now())
+    };
+    // Without a health check, the confirmation only waits, and a quick probe has no time for that.
+    if machine.scope.is_single_probe
+        && services.required_uptime(&cx, &state).await? > remaining_time()
+    {
         return Ok(Health::Ready);
     }
     let health = services.confirm_health(&cx, &state).await?;
@@ -131,11 +137,11 @@ async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
         return Ok(health);
     }
     // A port that never opens must not use up the time of the step.
-    let remaining = machine
-        .scope
-        .deadline
-        .map_or(Duration::MAX, |end| end - Instant::now());
-    let waited = timeout(remaining / 2, services.wait_for_listener(&cx, &state)).await;
+    let waited = timeout(
+        remaining_time() / 2,
+        services.wait_for_listener(&cx, &state),
+    )
+    .await;
     waited.unwrap_or(Ok(()))?;
     machine.service_health().await
 }

@@ -1,8 +1,8 @@
 //! Decides about each change of a member's power, ports and `ready`.
 
 use super::ruling::{
-    BRIEF_CLOSURE, DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, Ruling,
-    find_running_test, is_reaction_to_fault,
+    BRIEF_CLOSURE, DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, REACTION, Ruling,
+    find_running_test,
 };
 use super::tracks::Incident;
 use crate::timeline::Period;
@@ -11,6 +11,8 @@ use crate::verdict::rules::evidence::Evidence;
 
 /// A program closes its ports within this many microseconds after the start of a fault that kills it.
 const SIGNAL_TIME: u64 = 3_000_000;
+/// A service that ends by itself closes its ports at most this many microseconds before.
+const SHUTDOWN_TIME: u64 = 10_000_000;
 
 impl Incident {
     /// Such as `db stopped listening on 5432`.
@@ -49,12 +51,60 @@ impl Incident {
             change if change.is_from_outside() => Ruling::Interference,
             Change::Ended(_) | Change::Restarted(_) if state.may_exit => Ruling::Allowed,
             _ if state.may_exit => Ruling::Harmless("it may end"),
+            _ if state.is_restart() => self.rule_on_restart(evidence),
             Change::PortClosed { was_idle, .. } => self.rule_on_port(evidence, was_idle),
             Change::NotReady {
                 is_final: false, ..
             } => Ruling::Harmless("it had time to recover"),
             _ => Ruling::Breakdown,
         }
+    }
+
+    fn rule_on_restart(&self, evidence: &Evidence) -> Ruling {
+        let (tracks, member) = (&evidence.members, &self.state.member);
+        let last_end = tracks.incidents.iter().rfind(|earlier| {
+            earlier.at < self.at
+                && earlier.state.member == *member
+                && matches!(
+                    earlier.state.change,
+                    Change::Ended(_) | Change::Restarted(_)
+                )
+        });
+        if tracks.is_reaction(member, self.period())
+            || tracks.is_late_reaction(member, self.period(), last_end.map(|end| end.at))
+        {
+            self.rule_on_reaction(evidence)
+        } else if tracks.member(member).is_service {
+            Ruling::Restart
+        } else {
+            Ruling::Breakdown
+        }
+    }
+
+    fn rule_on_reaction(&self, evidence: &Evidence) -> Ruling {
+        match self.end {
+            Some(_) => REACTION,
+            None if evidence
+                .members
+                .has_outage_at(&self.state.member, END_OF_TIME) =>
+            {
+                DOWN_UNDER_FAULT
+            }
+            None => Ruling::NotRecovered,
+        }
+    }
+
+    /// The restart in the course of which this port has closed.
+    fn find_restart<'a>(&self, evidence: &'a Evidence) -> Option<&'a Self> {
+        let reopened = self.end.map_or(END_OF_TIME, |end| end.at);
+        let closed = self.state.since..=reopened.min(self.at + SHUTDOWN_TIME);
+        evidence.members.incidents.iter().find(|other| {
+            let track = evidence.members.member(&other.state.member);
+            (other.state.member == self.state.member || track.uses_network_of(&self.state.member))
+                && other.state.is_restart()
+                && !other.state.is_planned
+                && closed.contains(&other.at)
+        })
     }
 
     fn rule_on_planned(&self, evidence: &Evidence) -> Ruling {
@@ -78,7 +128,7 @@ impl Incident {
         if self.is_of_port() && track.is_off {
             return Ruling::Harmless("the whole member is off");
         }
-        let mut tracks = evidence.members.with_network_owner(&state.member);
+        let mut tracks = evidence.members.list_possible_origins(state).into_iter();
         let is_in_force = tracks.any(|track| {
             track
                 .interventions
@@ -113,15 +163,25 @@ impl Incident {
 
     fn follows_signal(&self, evidence: &Evidence) -> bool {
         let recently = Period::new(self.state.since.saturating_sub(SIGNAL_TIME), self.at);
-        let tracks = evidence.members.with_network_owner(&self.state.member);
+        let tracks = evidence
+            .members
+            .list_possible_origins(&self.state)
+            .into_iter();
         let mut acting = tracks.flat_map(|track| track.interventions.during(recently));
         acting
             .any(|fault| fault.means == Means::Fault(Harm::Kills) && fault.began >= recently.began)
     }
 
     fn rule_on_port(&self, evidence: &Evidence, was_idle: bool) -> Ruling {
+        if let Some(restart) = self.find_restart(evidence) {
+            return if restart.rule(evidence).is_warning() {
+                Ruling::Harmless("its restart gets the warning")
+            } else {
+                self.rule_on_reaction(evidence)
+            };
+        }
         let member = &self.state.member;
-        let period = Period::new(self.state.since, self.at);
+        let period = self.period();
         // Some services close their port on purpose for as long as they cannot reach their peers.
         let interventions = evidence.members.member(member).interventions.during(period);
         let cuts =
@@ -138,7 +198,7 @@ impl Incident {
             Ruling::Harmless("the member was cut off")
         } else if !was_idle && end.at.saturating_sub(self.at) < BRIEF_CLOSURE {
             Ruling::Harmless("it listens anew after each client")
-        } else if !end.is_planned && is_reaction_to_fault(evidence, member, period) {
+        } else if !end.is_planned && evidence.members.is_reaction(member, period) {
             Ruling::Harmless("it has recovered from a fault by itself")
         } else if find_running_test(evidence, member, self.at).is_some() {
             Ruling::Named("and listened again; taken as a restart by the test that was running")

@@ -1,10 +1,12 @@
 //! A member and its workers must stay up, unless a step or a fault takes them down.
 //!
-//! `interventions` knows what was acting on a member, and `tracks` follows its changes. `incidents` and
-//! `units` give each change a `ruling`, and `review` turns those into warnings, notes and failures.
+//! `interventions` knows what was acting on a member, `tracks` follows its changes, and `reactions` knows
+//! when it lacked something. `incidents` and `units` give each change a `ruling`, and `review` turns those
+//! into warnings, notes and failures.
 
 mod incidents;
 mod interventions;
+mod reactions;
 mod review;
 mod ruling;
 pub(super) mod tracks;

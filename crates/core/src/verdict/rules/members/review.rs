@@ -107,6 +107,7 @@ fn warn(evidence: &Evidence, finding: &Finding<'_>) -> WeakPass {
         Ruling::NotRecovered => format!("{text} under a fault, and is still down at the end"),
         Ruling::LeftFailed => format!("{text} during a step, and is still down at the end"),
         Ruling::Quit => format!("{text}, and nothing says that it is a job"),
+        Ruling::Restart => format!("{text}, and no fault explains that"),
         _ if finding.unit.is_some() => format!("{text}, and no step explains that"),
         _ => format!("{text}, and no step was acting on it"),
     };
@@ -115,6 +116,9 @@ fn warn(evidence: &Evidence, finding: &Finding<'_>) -> WeakPass {
         (Ruling::Quit, _) => format!(
             "Let it keep running, and connect again after a fault. If it is a job, say so with the step `{{step: wait {}, exit_code: 0}}`.",
             evidence.plan.suite_of(member)
+        ),
+        (Ruling::Restart, _) => format!(
+            "Its restart policy hides the crash. Look for the cause with `kitchen logs {member}`. If it may exit, give its suite `driver: {{allow_exit: true}}`."
         ),
         (_, Some(unit)) => format!(
             "Look for the cause with `--destroy=never`, `kitchen login {member}` and `journalctl -u {}`. If it is meant to end, accept this warning on that step or on the multisuite.",
@@ -160,14 +164,14 @@ fn describe_lost_ports_of_checks(evidence: &Evidence) -> Vec<String> {
     notes
 }
 
-/// The ports and units that are down, each with the moment until which it may still come back.
+/// The ports, units and restarting members that are down, each with the moment until which it may still come back.
 pub(crate) fn awaited_recoveries(evidence: &Evidence, steps_ended: u64) -> Vec<(Finding<'_>, u64)> {
-    let ports = evidence
+    let incidents = evidence
         .members
         .incidents
         .iter()
-        .filter(|incident| incident.is_of_port());
-    let findings = ports
+        .filter(|incident| incident.is_of_port() || incident.state.is_restart());
+    let findings = incidents
         .map(|incident| incident.judge(evidence))
         .chain(judge_units(evidence));
     let mut awaited = Vec::new();
@@ -179,10 +183,10 @@ pub(crate) fn awaited_recoveries(evidence: &Evidence, steps_ended: u64) -> Vec<(
             continue;
         }
         let faults = evidence.faults.iter().filter(|fault| {
-            fault.concerns(finding.member)
-                && (finding.ruling == Ruling::NotRecovered
-                    || (fault.class == FaultClass::Network
-                        && fault.overlaps(finding.at, finding.at)))
+            finding.ruling == Ruling::NotRecovered
+                || (fault.concerns(finding.member)
+                    && fault.class == FaultClass::Network
+                    && fault.overlaps(finding.at, finding.at))
         });
         let healed = faults.filter_map(|fault| fault.until).max().unwrap_or(0);
         let deadline = (steps_ended + RECOVERY_TIME).max(healed + STARTUP_TIME);

@@ -1,13 +1,10 @@
 //! The decision about one change of a member or of a unit.
 
-use crate::timeline::Period;
 use crate::timeline::checks::Timing;
 use crate::verdict::rules::evidence::Evidence;
 
 /// A port that is closed for fewer microseconds may belong to a server that listens anew for each client.
 pub(super) const BRIEF_CLOSURE: u64 = 700_000;
-/// A service needs up to this many microseconds to notice that a fault has ended.
-const REACTION_TIME: u64 = 1_500_000;
 
 /// A fault that is in force then was never undone.
 pub(super) const END_OF_TIME: u64 = u64::MAX;
@@ -23,6 +20,8 @@ pub(crate) enum Ruling {
     /// Something outside of the test has done it.
     Interference,
     Breakdown,
+    /// A restart policy has made up for an exit that no fault explains.
+    Restart,
     /// A service that could be a job has ended after a fault, or after it had served a port.
     Quit,
     /// A fault explains it, but it has outlasted that.
@@ -33,6 +32,7 @@ pub(crate) enum Ruling {
 
 pub(super) const INTENDED: Ruling =
     Ruling::Named("which a step can have caused; taken as intended");
+pub(super) const REACTION: Ruling = Ruling::Named("which a fault can have caused");
 pub(super) const DOWN_UNDER_FAULT: Ruling =
     Ruling::Named("and is still down under a fault that has not ended");
 pub(super) const NOT_STARTED: Ruling = Ruling::Named(
@@ -55,14 +55,6 @@ pub(crate) struct Finding<'a> {
     /// `None` if it is still down.
     pub ended: Option<u64>,
     pub ruling: Ruling,
-}
-
-/// A service may restart itself if a fault takes away what it needs.
-pub(super) fn is_reaction_to_fault(evidence: &Evidence, member: &str, period: Period) -> bool {
-    let began = period.began.saturating_sub(REACTION_TIME);
-    evidence
-        .members
-        .has_outage(member, Period::new(began, period.ended))
 }
 
 /// The start of the test that ran at `moment` on the member or on the workstation, and may restart a service.

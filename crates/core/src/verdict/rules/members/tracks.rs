@@ -48,6 +48,11 @@ pub(crate) struct Track {
     is_changed_by_check: bool,
     /// When `ready` last held.
     pub ready_at: u64,
+    /// The moments at which `ready` held, or a `wait` for one of its ports passed.
+    answers: Vec<u64>,
+    /// Whether it is a service of Compose.
+    pub(super) is_service: bool,
+    depends_on: Vec<String>,
     /// The member whose network stack it uses.
     pub network_owner: Option<String>,
     /// Whether the graph has all of its connections. `None` before its first reading.
@@ -81,6 +86,26 @@ impl Track {
 
     pub fn is_changed_by_check_since(&self, moment: u64) -> bool {
         self.is_changed_by_check && self.is_changed_since(moment)
+    }
+
+    pub(super) fn uses_network_of(&self, member: &str) -> bool {
+        self.network_owner.as_deref() == Some(member)
+    }
+
+    pub(super) fn first_answer_after(&self, moment: u64) -> Option<u64> {
+        let index = self.answers.partition_point(|answer| *answer < moment);
+        self.answers.get(index).copied()
+    }
+
+    /// Whether it had answered by `moment`, after the last step or fault that can have started it.
+    fn has_answered_since_start(&self, moment: u64) -> bool {
+        let acting = self.interventions.during(Period::new(0, u64::MAX));
+        let starts =
+            acting.filter(|start| start.means >= Means::Driver && start.means.can_end_programs());
+        let last_start = starts.map(|start| start.began).max();
+        last_start
+            .and_then(|began| self.first_answer_after(began))
+            .is_some_and(|answered| answered <= moment)
     }
 
     pub(super) fn has_outage(&self, period: Period) -> bool {
@@ -200,9 +225,20 @@ impl Tracks {
                     self.member_mut(name).interventions.end(*means, entry.at);
                 }
             }
-            Observed::ReadyHeld { member } => self.member_mut(member).ready_at = entry.at,
+            Observed::ReadyHeld { member } => {
+                let track = self.member_mut(member);
+                track.ready_at = entry.at;
+                track.answers.push(entry.at);
+            }
             Observed::PortAnswered { member, port } => {
-                self.member_mut(member).lasting_ports.insert(*port);
+                let track = self.member_mut(member);
+                track.lasting_ports.insert(*port);
+                track.answers.push(entry.at);
+            }
+            Observed::Service { member, depends_on } => {
+                let track = self.member_mut(member);
+                track.is_service = true;
+                track.depends_on.clone_from(depends_on);
             }
             Observed::Connected { from, to } => {
                 self.graph.connect(from, to);
@@ -254,7 +290,8 @@ impl Tracks {
             is_planned: state.is_planned,
         };
         let track = self.members.entry(state.member.clone()).or_default();
-        let mut was_signalled = false;
+        let mut was_signalled = matches!(state.change, Change::Restarted(_))
+            && cause == Some(Means::Fault(Harm::Kills));
         track.open.retain(|index| {
             let incident = &mut self.incidents[*index];
             was_signalled |= incident.cause == Some(Means::Fault(Harm::Kills));
@@ -294,7 +331,7 @@ impl Tracks {
         let own = self.member(&state.member);
         let period = Period::new(state.since, at);
         let mut causes = Vec::new();
-        for track in self.with_network_owner(&state.member) {
+        for track in self.list_possible_origins(state) {
             for Intervention { means, ended, .. } in track.interventions.during(period) {
                 // The service has answered since, so this did not stop it.
                 let is_cleared =
@@ -304,7 +341,7 @@ impl Tracks {
                 }
             }
         }
-        let is_by_command = match change {
+        let mut is_by_command = match change {
             Change::Paused
             | Change::Ended(Some(Ending::Outside))
             | Change::Restarted(Some(Ending::Outside)) => {
@@ -317,18 +354,30 @@ impl Tracks {
             }
             _ => false,
         };
+        // No command may end a service of Compose, whether or not a policy starts it again.
+        if own.is_service && state.is_restart() && !state.may_exit {
+            causes.retain(|(_, means)| *means != Means::Check);
+            is_by_command = false;
+        }
+        let is_starting = state.has_restart_policy
+            && !(own.is_service && own.has_answered_since_start(state.since));
         match causes.into_iter().max() {
             _ if state.is_destroyed => Some(Means::Driver),
             Some((_, latest)) => Some(latest),
-            None => (is_by_command || state.has_restart_policy).then_some(Means::Check),
+            None => (is_by_command || is_starting).then_some(Means::Check),
         }
     }
 
-    pub(super) fn with_network_owner(&self, name: &str) -> impl Iterator<Item = &Track> {
-        let own = self.member(name);
-        [own]
-            .into_iter()
-            .chain(own.network_owner.as_ref().map(|owner| self.member(owner)))
+    /// The members on which a step can cause this change. A port can belong to any that shares its network stack.
+    pub(super) fn list_possible_origins(&self, state: &MemberChange) -> Vec<&Track> {
+        let own = self.member(&state.member);
+        let mut origins = vec![own];
+        origins.extend(own.network_owner.as_ref().map(|owner| self.member(owner)));
+        if matches!(state.change, Change::PortClosed { .. }) {
+            let tracks = self.members.values();
+            origins.extend(tracks.filter(|track| track.uses_network_of(&state.member)));
+        }
+        origins
     }
 
     fn open_incidents(&self, name: &str) -> impl Iterator<Item = &Incident> {
@@ -340,9 +389,22 @@ impl Tracks {
 
     /// The member, and those that it may need. If its traffic is unknown, these are all.
     fn needed_by<'a>(&'a self, name: &'a str) -> BTreeSet<&'a str> {
+        let mut needed = self.used_by(name);
+        for client in self.graph.reachable_from(name) {
+            needed.extend(self.member(client).looked_up.iter().map(String::as_str));
+        }
+        needed
+    }
+
+    /// Like [`Self::needed_by`], but the lookups of a client count only if nothing else can have caused them.
+    pub(super) fn used_by<'a>(&'a self, name: &'a str) -> BTreeSet<&'a str> {
         let mut needed = self.graph.reachable_from(name);
         for client in needed.clone() {
-            needed.extend(self.member(client).looked_up.iter().map(String::as_str));
+            let track = self.member(client);
+            needed.extend(track.depends_on.iter().map(String::as_str));
+            if track.depends_on.is_empty() && self.graph.servers(client).is_empty() {
+                needed.extend(track.looked_up.iter().map(String::as_str));
+            }
         }
         let is_measured = self.member(name).is_measured == Some(true);
         for (other, track) in &self.members {
@@ -358,14 +420,7 @@ impl Tracks {
         needed
     }
 
-    /// Whether a fault within `period` has taken away the member, or something that it needs.
-    pub(super) fn has_outage(&self, name: &str, period: Period) -> bool {
-        self.needed_by(name)
-            .into_iter()
-            .any(|needed| self.member(needed).has_outage(period))
-    }
-
-    /// Like [`Self::has_outage`], for a fault that was in force at exactly this moment.
+    /// Whether a fault that was in force at `moment` has taken away the member, or something that it needs.
     pub(super) fn has_outage_at(&self, name: &str, moment: u64) -> bool {
         self.needed_by(name).into_iter().any(|needed| {
             let mut acting = self

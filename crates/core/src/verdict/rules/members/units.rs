@@ -3,9 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use super::interventions::Intervention;
+use super::reactions::{LATE_REACTION_TIME, extend_back};
 use super::ruling::{
-    DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, Ruling, find_running_test,
-    is_reaction_to_fault,
+    DOWN_UNDER_FAULT, END_OF_TIME, Finding, INTENDED, NOT_STARTED, REACTION, Ruling,
+    find_running_test,
 };
 use super::tracks::TERMINATED;
 use crate::timeline::members::{Harm, Means};
@@ -15,6 +16,10 @@ use crate::verdict::rules::evidence::Evidence;
 
 /// A worker may finish its work for this many microseconds after a command has asked it to end.
 const SHUTDOWN_TIME: u64 = 10_000_000;
+/// A unit that has run for this many microseconds has overcome its failure at the boot.
+const STEADY_TIME: u64 = 5_000_000;
+/// A unit that is being stopped drops its clients up to this many microseconds before its end.
+const STOP_TIME: u64 = 1_000_000;
 const SIGKILL: i64 = 9;
 /// The exit code of a script whose program got that signal.
 const KILLED: i64 = 128 + SIGKILL;
@@ -40,7 +45,9 @@ pub(super) fn judge_units(evidence: &Evidence) -> Vec<Finding<'_>> {
         match &entry.observed {
             Observed::Unit(end) => {
                 last_ends.insert((&end.member, &end.unit), ends.len());
-                failed_at_boot.extend(end.at_boot.then_some((&end.member, &end.unit)));
+                if end.at_boot && !end.was_stopping {
+                    failed_at_boot.insert((&end.member, &end.unit));
+                }
                 ends.push((entry, end));
             }
             Observed::UnitsRead {
@@ -56,6 +63,12 @@ pub(super) fn judge_units(evidence: &Evidence) -> Vec<Finding<'_>> {
         evidence,
         used_excuses: HashSet::new(),
         signalled_at: HashMap::new(),
+        last_ends: HashMap::new(),
+        stops: ends
+            .iter()
+            .filter(|(_, end)| !end.is_job && (end.was_stopping || is_kill(end.ending)))
+            .map(|(entry, end)| (Period::new(end.since, entry.at), *end))
+            .collect(),
     };
     let mut findings = Vec::new();
     for (index, (entry, end)) in ends.into_iter().enumerate() {
@@ -64,6 +77,9 @@ pub(super) fn judge_units(evidence: &Evidence) -> Vec<Finding<'_>> {
             && down
                 .get(&end.member)
                 .is_some_and(|units| units.contains(&end.unit));
+        if !end.at_boot && end.uptime >= STEADY_TIME {
+            failed_at_boot.remove(&key);
+        }
         let ruling = if end.is_job {
             Ruling::Harmless("it is a job")
         } else if failed_at_boot.contains(&key) {
@@ -112,6 +128,10 @@ struct Judge<'a> {
     used_excuses: HashSet<(&'a str, &'a str, Option<u64>)>,
     /// By member and unit: when the signal of a fault last ended it.
     signalled_at: HashMap<(&'a str, &'a str), u64>,
+    /// By member and unit: the last end that was judged.
+    last_ends: HashMap<(&'a str, &'a str), u64>,
+    /// The ends that somebody has asked for.
+    stops: Vec<(Period, &'a UnitEnd)>,
 }
 
 impl<'a> Judge<'a> {
@@ -132,21 +152,33 @@ impl<'a> Judge<'a> {
         let cause = means
             .filter(|means| means.can_end_programs() && *means != Means::Check)
             .max();
+        let last_end = self.last_ends.insert(key, period.ended);
         let is_reaction = (spent.is_empty() || cause.is_some())
-            && is_reaction_to_fault(self.evidence, &end.member, period);
+            && (tracks.is_reaction(&end.member, period)
+                || tracks.is_late_reaction(&end.member, period, last_end));
         let is_crash = !is_orderly(end.ending) && !is_kill(end.ending);
         if cause == Some(signal) && (!is_crash || matches!(end.ending, UnitEnding::Signal(_))) {
             self.signalled_at.insert(key, period.ended);
         }
         if end.ending == UnitEnding::Clean && !end.was_restarted && !is_down {
-            return Ruling::Named("and systemd did not restart it");
+            let has_quit =
+                is_reaction && cause.is_none() && !self.is_explained_by_command(end, period);
+            return if has_quit {
+                Ruling::NotRecovered
+            } else {
+                Ruling::Named("and systemd did not restart it")
+            };
         }
-        if cause.is_none() && !is_reaction && !self.is_explained_by_command(end, period) {
+        if cause.is_none()
+            && !is_reaction
+            && !self.follows_stop(end, period)
+            && !self.is_explained_by_command(end, period)
+        {
             return Ruling::Breakdown;
         }
         if !is_down {
             return match cause {
-                None if is_reaction => Ruling::Named("which a fault can have caused"),
+                None if is_reaction => REACTION,
                 None if is_crash => INTENDED,
                 _ => Ruling::Harmless("a step or fault has caused it, and it is over"),
             };
@@ -161,8 +193,20 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// A command explains any kill, but only one orderly end. All commands together explain one crash,
-    /// because a row of them would otherwise hide a crash loop.
+    /// Whether another unit that this one may need was stopped just before, as by `systemctl restart`.
+    fn follows_stop(&self, end: &UnitEnd, period: Period) -> bool {
+        let needed = self.evidence.members.used_by(&end.member);
+        let recently = extend_back(period, LATE_REACTION_TIME);
+        self.stops.iter().any(|(stopped, other)| {
+            let shutdown = extend_back(*stopped, STOP_TIME);
+            shutdown.overlaps(recently)
+                && needed.contains(other.member.as_str())
+                && (&other.member, &other.unit) != (&end.member, &end.unit)
+        })
+    }
+
+    /// A command explains any kill, but only one orderly end, and the crash only of a unit that it can have
+    /// started. All commands together explain one crash, because a row of them would otherwise hide a crash loop.
     fn is_explained_by_command(&mut self, end: &'a UnitEnd, mut period: Period) -> bool {
         if is_orderly(end.ending) {
             period.began = period.began.saturating_sub(SHUTDOWN_TIME);
@@ -180,7 +224,13 @@ impl<'a> Judge<'a> {
         else {
             return false;
         };
+        if is_kill(end.ending) {
+            return true;
+        }
+        if !is_orderly(end.ending) && period.ended.saturating_sub(end.uptime) < began {
+            return false;
+        }
         let excuse = is_orderly(end.ending).then_some(began);
-        is_kill(end.ending) || self.used_excuses.insert((&end.member, &end.unit, excuse))
+        self.used_excuses.insert((&end.member, &end.unit, excuse))
     }
 }
