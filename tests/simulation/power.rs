@@ -94,6 +94,16 @@ fn forced_shutdown_fails_only_with_graceful() {
 }
 
 #[test]
+fn graceful_is_the_check_of_its_shutdown() {
+    let mut sim = simulate("", &[REQUEST, "{step: stop b, graceful: true}"]);
+    sim.kitchen("test --gate").succeeds();
+    sim.edit(", graceful: true", "");
+    sim.kitchen("test --gate")
+        .exits(10)
+        .prints("[fault-not-observed]");
+}
+
+#[test]
 fn graceful_says_what_a_power_button_cannot_show() {
     let (note, reboot) = (
         "whether the init system of b killed",

@@ -95,12 +95,6 @@ fn later_check_meets_a_fault_that_has_hit_a_service() {
 }
 
 #[test]
-fn graceful_shutdown_is_a_check() {
-    assert_met(&["{step: stop b, graceful: true}"]);
-    assert_weak(&["stop b"], "fault-not-observed");
-}
-
-#[test]
 fn request_to_one_end_of_a_link_does_not_meet_its_fault() {
     assert_weak(
         &["partition a | b", "{step: exec c, command: curl b}"],

@@ -275,9 +275,10 @@ impl Session {
         mut options: run::Options,
         control: run::Control,
     ) -> RunHandle {
-        options.gate |= plan.tasks.iter().any(|task| task.is_gate);
-        options.require_tests |=
-            options.gate && matches!(plan.command, Command::Test | Command::Verify);
+        if plan.tasks.iter().any(|task| task.is_gate) {
+            options.gate = true;
+            options.require_tests |= matches!(plan.command, Command::Test | Command::Verify);
+        }
         let config = Some(self.configuration.clone());
         run::start_with_config(
             read_plan(plan),

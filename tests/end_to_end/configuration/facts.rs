@@ -259,7 +259,7 @@ fn hooks_know_the_peers_from_the_beginning() {
         format!("  {hook}: printf '%s' \"$KITCHEN_PEERS\" > {hook}.$KITCHEN_SUITE_NAME\n")
     });
     let text = format!(
-        "{}lifecycle:\n{}suites: [{{name: a, roles: [web]}}, {{name: b}}]\nmultisuites:\n- name: pair\n  steps: [converge a, converge b]\n",
+        "{}lifecycle:\n{}suites: [{{name: a, roles: [web]}}, {{name: b}}]\nmultisuites:\n- name: pair\n  steps: [converge a, converge b, verify a]\n",
         DUMMIES,
         lines.concat()
     );
@@ -307,6 +307,7 @@ multisuites:
   - rolling:
       step: exec *
       command: '[ \"$(hostname)\" = {{member.hostname}} ]'
+  - verify a
 ";
     Project::new()
         .file("kitchen.yml", text)

@@ -153,7 +153,8 @@ struct FixedConnection {
 impl Connection for FixedConnection {
     /// `reach ADDRESS PORT` connects. Every other command succeeds.
     async fn exec(&self, exec: &Exec, _: &dyn Output) -> Result<ExitStatus> {
-        let is_success = match exec.command.split(' ').collect::<Vec<_>>()[..] {
+        let command = exec.command.trim_start_matches("set -e; ");
+        let is_success = match command.split(' ').collect::<Vec<_>>()[..] {
             ["reach", address, port] => self.network.accepts(address, port.parse().unwrap()),
             _ => true,
         };
