@@ -233,7 +233,10 @@ fn shared_network_is_refused_before_the_run() {
 fn service_that_ends_after_recreate_fails_the_test() {
     require("compose");
     let services = "services: {db: {<<: *base, volumes: [/data], command: \"sh -c 'mkdir /data/lock && sleep 999'\"}}";
-    let project = with_steps(services, "{step: wait db, file: /data/lock}\nrecreate db");
+    let project = with_steps(
+        services,
+        "{step: wait db, file: /data/lock}\n{step: recreate db, anonymous_volumes: keep}",
+    );
     project
         .kitchen("test --destroy=always")
         .exits(10)
