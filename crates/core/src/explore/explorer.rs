@@ -222,7 +222,8 @@ impl<'a> Explorer<'a> {
         };
         test.search_cache = Some(self.search_cache.clone());
         let has_setup = test.has_setup;
-        let seen = lab.run(&name, test).await?;
+        let mut seen = lab.run(&name, test).await?;
+        lab.await_ports(&self.writer, &mut seen).await?;
         if let Some(failure) = seen
             .trace
             .failure()
@@ -260,6 +261,12 @@ impl<'a> Explorer<'a> {
                 .add_symptom(experiment, symptom, &seen, &lab.history.borrow())?;
         }
         lab.history.borrow_mut().push(experiment.clone());
+        // Later experiments would lack what these commands have written outside of volumes.
+        if self.shared.stack.has_setup_commands()
+            && lines.iter().any(|line| line.step.replaces_machines())
+        {
+            lab.condition.set(Condition::Broken);
+        }
         Ok(())
     }
 

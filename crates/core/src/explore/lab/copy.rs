@@ -17,9 +17,12 @@ use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
 use crate::explore::experiments::experiment::Experiment;
 use crate::explore::experiments::script::{Line, Phase, needs_memory_volumes};
+use crate::explore::experiments::step::Step;
 use crate::explore::experiments::writer::Writer;
+use crate::explore::rules::RETURNS;
 use crate::explore::shared::Shared;
 use crate::explore::stack::plan_only_cluster;
+use crate::matrix::WarningCode;
 use crate::plan::{Command, Item, Plan};
 use crate::run::search_cache::SearchCache;
 use crate::run::{self, RunHandle};
@@ -35,7 +38,7 @@ const REMINDER: Duration = Duration::from_secs(20);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::explore) enum Condition {
     Absent,
-    /// Its last run has failed, or has left a fault in force.
+    /// Its last run has failed, has left a fault in force, or has undone a part of the setup.
     Broken,
     /// It works, and has had faults.
     Used,
@@ -146,6 +149,14 @@ impl<'a> Lab<'a> {
                     ..Failure::new(Cause::Config, &obstacle.message)
                 });
             }
+            // A check that does not count would pass every experiment, and its reproducers would be refused.
+            let certain = task.weak_passes.iter().find(|warning| {
+                WarningCode::from_name(&warning.code).is_some_and(WarningCode::is_certain)
+            });
+            if let Some(warning) = certain {
+                let message = format!("a pass would mean nothing: {}", warning.message);
+                return Err(Failure::new(Cause::Config, message).hint(&warning.help));
+            }
             if !has_setup {
                 task.items.retain(
                     |item| matches!(item, Item::Step { number, .. } if *number >= first_step),
@@ -206,9 +217,51 @@ impl<'a> Lab<'a> {
         } else {
             self.renew(writer).await?;
         }
-        let seen = self.run_lines(writer, name, lines).await;
+        let seen = self.run_and_await_ports(writer, name, lines).await;
         self.condition.set(Condition::Broken);
         seen
+    }
+
+    pub async fn run_and_await_ports(
+        &self,
+        writer: &Writer<'_>,
+        name: &str,
+        lines: &[Line],
+    ) -> Result<Observation, Failure> {
+        let mut seen = self.run_lines(writer, name, lines).await?;
+        self.await_ports(writer, &mut seen).await?;
+        Ok(seen)
+    }
+
+    /// A service without `ready` can die unnoticed by the steps. That fails the run of `seen`, unless it returns in time.
+    pub async fn await_ports(
+        &self,
+        writer: &Writer<'_>,
+        seen: &mut Observation,
+    ) -> Result<(), Failure> {
+        let settings = &writer.stack.settings;
+        let trace = &mut seen.trace;
+        if !settings.is_on(&RETURNS)
+            || trace.failure().is_some()
+            || trace.last_phase() < Phase::Recovery
+        {
+            return Ok(());
+        }
+        let Some(lost) = trace.find_closed_port() else {
+            return Ok(());
+        };
+        let wait = Step::WaitForPort {
+            member: lost.suite.clone(),
+            port: lost.port,
+            timeout: settings.patience(&RETURNS, settings.limit(&RETURNS)),
+        };
+        let name = format!("port {} of {}", lost.port, lost.suite);
+        let lines = [Line::new(Phase::Return, "", wait)];
+        let later = self.run_lines(writer, &name, &lines).await?;
+        if later.trace.failure().is_some() {
+            trace.fail_with_port(lost);
+        }
+        Ok(())
     }
 
     /// Fails only if the exploration ends meanwhile.
