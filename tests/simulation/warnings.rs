@@ -114,6 +114,14 @@ fn wait_passes_only_after_the_fault() {
 }
 
 #[test]
+fn wait_after_an_expected_failure_tests_the_recovery() {
+    let mut sim = Simulation::default();
+    sim.steps(&["{during: {step: partition a | b, for: 3s}, steps: \
+        [{step: exec b, command: curl a, expect_failure: true}, {step: wait b, command: curl a}]}"]);
+    sim.kitchen("test --gate").succeeds();
+}
+
+#[test]
 fn heartbeat_ends_before_the_steps() {
     let mut sim = Simulation::default();
     sim.steps(&["{during: {heartbeat: {from: a, exec: 'true', count: 1}}, steps: [sleep 2500ms]}"]);

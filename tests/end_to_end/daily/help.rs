@@ -85,15 +85,8 @@ fn examples_of_steps_pass_the_gate_4() {
 
 #[test]
 #[ignore = "needs curl, python3, sandbox"]
-fn check_of_an_independent_survivor_passes_after_one_hint() {
-    let project = case("survivor-check-fails-the-gate");
-    let key = "accept_warnings: [fault-not-met]";
-    project.kitchen(GATE).exits(10).prints(key);
-    edit(
-        &project,
-        "- kill web1",
-        &format!("- {{step: kill web1, {key}}}"),
-    );
+fn check_of_an_independent_survivor_passes() {
+    let project = case("survivor-check");
     project.kitchen(GATE).succeeds();
 }
 

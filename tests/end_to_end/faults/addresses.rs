@@ -113,7 +113,7 @@ fn partition_covers_addresses_that_were_added_to_sandboxes() {
             &format!("ip address add 198.18.0.{host}/24 dev {device}"),
         )
     };
-    let connect = "timeout 5 bash -c '</dev/tcp/198.18.0.2/9' 2>&1 | grep refused";
+    let connect = "{ timeout 5 bash -c '</dev/tcp/198.18.0.2/9' 2>&1 || true; } | grep refused";
     let steps = [
         add("a", 1),
         add("b", 2),

@@ -9,6 +9,7 @@ platforms: [{name: host}]
 suites: [{name: a}, {name: b}, {name: c}]
 multisuites:
 - name: trio
+  accept_warnings: verifier-not-run
   steps:
   - converge a
   - converge b

@@ -231,8 +231,8 @@ fn a_sandbox_of_an_ordinary_user_can_request_steps() {
 #[test]
 fn a_fault_that_cannot_be_set_fails_a_test_that_ignores_it() {
     let project = dummies(RUN, "step broken a || echo inner code $?");
-    let ran = project.kitchen("test").exits(10);
-    ran.prints("inner code 10")
+    let ran = project.kitchen("test").exits(20);
+    ran.prints("inner code 20")
         .prints("`kitchen step`: broken a");
 }
 

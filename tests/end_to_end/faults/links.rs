@@ -203,7 +203,7 @@ fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
     run(7001).succeeds();
     run(7000)
         .exits(10)
-        .prints("`limit a | b (port 7000)` hit no packet");
+        .prints("no check used the link while `limit a | b (port 7000)`");
 }
 
 #[test]

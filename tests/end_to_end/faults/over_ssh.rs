@@ -104,7 +104,7 @@ fn project(hosts: &Hosts, steps: &str) -> Project {
          transport: {{name: ssh, username: kitchen, password: kitchen, connection_retry_sleep: 0.1, max_wait_until_ready: 60}}\n\
          provisioner: {{name: shell, command: 'true'}}\nverifier: {{name: shell, command: 'true'}}\n\
          platforms: [{{name: lab}}]\nsuites: [{{name: a}}, {{name: b}}, {{name: c}}]\n\
-         multisuites:\n- name: trio\n  steps:\n  - converge a\n  - converge c\n{LISTEN}{steps}",
+         multisuites:\n- name: trio\n  accept_warnings: [verifier-not-run, fault-not-observed]\n  steps:\n  - converge a\n  - converge c\n{LISTEN}{steps}",
         hosts.pool()
     );
     Project::new().file("kitchen.yml", &text)

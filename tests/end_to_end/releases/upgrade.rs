@@ -221,7 +221,7 @@ fn qemu_cluster_keeps_its_faults_and_takes_new_ones() {
         run_step(&project, "{step: reset a | b, port: 22}");
         run_step(
             &project,
-            "{step: exec a, command: timeout 30 nc b 22 2>&1 | grep refused}",
+            "{step: exec a, command: (timeout 30 nc b 22 2>&1 || true) | grep refused}",
         );
     }
 }

@@ -48,8 +48,8 @@ fn a_killed_run_is_undone_even_if_the_file_no_longer_has_the_fault() {
 #[test]
 fn a_fault_that_is_not_set_whole_leaves_nothing() {
     for (keys, code) in [
-        ("set: touch on; exit 1", 10),
-        ("set: touch on, check: exit 1", 10),
+        ("set: touch on; exit 1", 20),
+        ("set: touch on, check: exit 1", 20),
         ("set: touch on, needs: exit 1", 3),
     ] {
         let project = with(&format!("{keys}, undo: rm on"), "jam a");

@@ -27,7 +27,7 @@ fn filters_hit_only_their_packets_and_survive_a_reboot() {
         heal
         {{step: exec b, command: 'truncate -s 5M /big; httpd -h /; httpd -h / -p 53'}}
         reset b
-        {{step: exec a, command: 'ping -c1 b && wget -O /x b/big 2>&1 | grep refused'}}
+        {{step: exec a, command: 'ping -c1 b && (wget -O /x b/big 2>&1 || true) | grep refused'}}
         heal
         {{step: limit b, rate: 100KB}}
         {{step: exec a, command: '! timeout 3 wget -qO /x b/big && test -s /x'}}

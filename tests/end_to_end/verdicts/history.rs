@@ -37,7 +37,7 @@ fn every_kind_of_step_can_be_flaky() {
     project.write("kitchen.yml", &config);
     project.kitchen("test").succeeds();
     project.write("broken", "");
-    project.kitchen("test").exits(10);
+    project.kitchen("test").exits(20);
     project.write(
         "kitchen.yml",
         &config.replace(

@@ -48,7 +48,7 @@ fn project(steps: &[Value]) -> Project {
         "driver": "exec", "transport": "exec", "provisioner": "dummy",
         "verifier": {"name": "shell", "command": "test ! -e no-$KITCHEN_SUITE"},
         "platforms": [{"name": "host"}], "suites": [{"name": "a"}, {"name": "b"}],
-        "multisuites": [{"name": "one", "steps": steps}],
+        "multisuites": [{"name": "one", "accept_warnings": ["verifier-not-run", "cut-off"], "steps": steps}],
     });
     Project::new().file("kitchen.yml", &config.to_string())
 }

@@ -102,7 +102,9 @@ fn allowed_exits_are_reported() {
     let (head, _) = written.split_once("\nmultisuites:").unwrap();
     let steps = "\nmultisuites: [{name: m, steps: [wait all, sleep 12s, wait all]}]";
     project.write("kitchen.yml", &format!("{head}{steps}"));
+    project.kitchen(TEST).exits(10).prints("[member-down]");
     project
+        .file("kitchen.local.yml", "driver: {allow_exit: true}")
         .kitchen(GATE)
         .succeeds()
         .prints("worker exited with code 42");

@@ -83,7 +83,8 @@ fn only_the_steps_own_no_is_the_failure_that_it_expects() {
         "step: verify a, verifier: {name: shell, command: 'false'}",
     ];
     for (index, step) in meant.into_iter().enumerate() {
-        let steps = format!("  - {{{step}, expect_failure: true}}\n");
+        let steps =
+            format!("  - {{{step}, expect_failure: true, accept_warnings: ignored-expect}}\n");
         let ran = workstation("verifier: dummy", &steps).kitchen("test");
         match index {
             // A command that is not there says nothing, whatever was expected of it.

@@ -29,7 +29,11 @@ impl Session {
                 facts: &Facts::default(),
             };
             let config = self.configuration();
-            let preflight = Preflight { config, planner };
+            let preflight = Preflight {
+                config,
+                planner,
+                reviews_checks: false,
+            };
             let found = preflight.check_clusters(&selection.clusters).into_iter();
             problems.extend(found.filter(|it| it.severity == Severity::Error));
         }
@@ -51,6 +55,8 @@ pub(super) struct Preflight<'a> {
     pub config: &'a Config,
     /// Without facts, so that no state is read.
     pub planner: Planner<'a>,
+    /// Whether it also finds the warnings for which `kitchen test` refuses a cluster.
+    pub reviews_checks: bool,
 }
 
 impl Preflight<'_> {
@@ -71,32 +77,19 @@ impl Preflight<'_> {
         self.problems(&Vec::from_iter(subjects), false)
     }
 
-    /// The warnings for which `kitchen test` refuses a cluster, as errors.
-    pub fn check_verdicts(&self, clusters: &[Arc<Cluster>]) -> Vec<Problem> {
-        let subjects: Vec<_> = clusters.iter().cloned().map(Subject::Cluster).collect();
-        let Ok(mut plan) = self
-            .planner
-            .plan(&subjects, Command::Test, &Options::default())
-        else {
-            return Vec::new();
-        };
-        for task in &mut plan.tasks {
-            task.obstacles.clear();
-            task.weak_passes = review_plan(task, self.planner.matrix, Command::Test);
-            task.refuse_weak_passes();
-        }
-        obstacle_problems(&plan, self.config)
-    }
-
     fn problems(&self, subjects: &[Subject], obstacles: bool) -> Vec<Problem> {
-        let Ok(plan) = self
+        let Ok(mut plan) = self
             .planner
             .plan(subjects, Command::Test, &Options::default())
         else {
             return Vec::new();
         };
         let (mut found, mut messages) = (Vec::new(), HashSet::new());
-        for task in &plan.tasks {
+        for task in &mut plan.tasks {
+            if self.reviews_checks && task.cluster.is_some() {
+                task.weak_passes = review_plan(task, self.planner.matrix, Command::Test);
+                task.refuse_weak_passes();
+            }
             let of_settings =
                 |it: &Obstacle| obstacles || it.at.is_some() || task.refused_settings.contains(it);
             let errors = task.obstacles.iter();

@@ -153,9 +153,12 @@ fn check_matrix(config: &Config, registry: &Registry, problems: &mut Vec<Problem
             project: &Project::new(&config.root, tests, &config.environment),
             facts: &Facts::default(),
         };
-        let preflight = Preflight { config, planner };
+        let preflight = Preflight {
+            config,
+            planner,
+            reviews_checks: true,
+        };
         let mut found = preflight.check_clusters(&matrix.clusters);
-        found.extend(preflight.check_verdicts(&matrix.clusters));
         found.extend(preflight.check_standalone_instances());
         let known: HashSet<&String> = problems.iter().map(|it| &it.message).collect();
         found.retain(|problem| !known.contains(&problem.message));

@@ -1,4 +1,7 @@
-//! Keeps `pipefail` from blaming a writer whose reader has seen enough, as in `… | grep -q`.
+//! Keeps `pipefail` from blaming a writer whose reader has seen enough, as in `… | grep -q`, and
+//! from changing the answer of a condition.
+
+use std::collections::HashSet;
 
 use super::lexer::{self, Command};
 
@@ -8,8 +11,12 @@ const OPEN: &str = " ( trap '[ $? != 141 ] || exit 0' EXIT; ( ";
 const OPEN_WITH_STATUS: &str =
     " ( banquet_status=$?; trap '[ $? != 141 ] || exit 0' EXIT; ( (exit $banquet_status) && :; ";
 
-/// `code` with each writer of a pipe in a subshell that succeeds if the pipe breaks. Lines keep their
-/// numbers.
+/// The part of these that lets every other failure count.
+const ONLY_BROKEN_PIPE: &str = "[ $? != 141 ] || ";
+const CONDITION_WORDS: [&str; 5] = ["!", "if", "elif", "while", "until"];
+
+/// `code` with each writer of a pipe in a subshell that succeeds if the pipe breaks. In a condition it
+/// always succeeds, or `! ./job | grep ERROR` would pass because the job fails. Lines keep their numbers.
 pub(crate) fn allow_broken_pipes(code: &str) -> String {
     // The author has chosen how pipes fail.
     if code.contains("pipefail") || code.contains("PIPESTATUS") {
@@ -25,16 +32,34 @@ pub(crate) fn allow_broken_pipes(code: &str) -> String {
         " ) ) "
     };
     let mut insertions = Vec::new();
+    // The positions of the `|` in conditions.
+    let mut pipes_of_conditions = HashSet::new();
     for writer in &parsed.pipe_writers {
         let text = &code[writer.clone()];
+        let before = code[..writer.start].trim_end();
+        let word = before.rsplit([' ', '\t', '\n', ';', '(', '&', '|']).next();
+        let is_condition = word.is_some_and(|word| CONDITION_WORDS.contains(&word))
+            || pipes_of_conditions.contains(&before.len().saturating_sub(1));
+        if is_condition {
+            pipes_of_conditions.extend(
+                code[writer.end..]
+                    .find('|')
+                    .map(|offset| writer.end + offset),
+            );
+        }
         // A further subshell would not know the jobs and traps of the script.
         if matches!(text.split_whitespace().next(), Some("jobs" | "trap")) {
             continue;
         }
         let reads_status = text.contains("$?") || text.contains("${?}");
         let open = if reads_status { OPEN_WITH_STATUS } else { OPEN };
+        let open = if is_condition {
+            open.replace(ONLY_BROKEN_PIPE, "")
+        } else {
+            open.to_owned()
+        };
         insertions.push((writer.start, open));
-        insertions.push((writer.end, close));
+        insertions.push((writer.end, close.to_owned()));
     }
     insertions.sort_by_key(|(offset, _)| *offset);
     let mut changed = code.to_owned();

@@ -99,6 +99,8 @@ mod tests {
             "cat <<END | grep -q a\na | b\nEND\necho after",
             "</dev/zero tr '\\0' a | head -c 3",
             "false || echo $? | cat",
+            "! { echo a; exit 3; } | grep -q a || echo found",
+            "if { echo a; exit 3; } | (cat; exit 4) | grep a; then echo found; fi",
             "echo -n a 'b\\tc' {d,e} $# | cat",
             "perl -e '$SIG{PIPE} = q(IGNORE); 1 while print qq(a\\n); exit 23' | grep -q a",
         ] {

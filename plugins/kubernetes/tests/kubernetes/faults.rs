@@ -42,7 +42,7 @@ fn a_member_without_power_is_silent_and_comes_back_with_its_disk() {
     let kubernetes = shared();
     let serves = "{step: wait web, command: nc -z -w 2 db 80}";
     let steps = format!(
-        "{serves}, kill db, {{step: exec web, command: 'nc -zv -w 1 db 80 2>&1 | grep timed'}}, \
+        "{serves}, kill db, {{step: exec web, command: '(nc -zv -w 1 db 80 2>&1 || true) | grep timed'}}, \
          {{step: run, command: 'kitchen list --live > list'}}, start db, {serves}, reboot db, {serves}, \
          {{step: exec db, command: 'test $(wc -l < /boots) = 3'}}"
     );

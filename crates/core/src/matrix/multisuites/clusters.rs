@@ -244,7 +244,12 @@ fn omits_verifier(cluster: &Cluster, suite: &str, suite_node: &Node) -> bool {
         return false;
     };
     let own = &member.verifier;
-    if suite_node.get("verifier").is_none_or(Node::is_null) || own.name == "dummy" {
+    // The proxies of a suite's driver are copied into its verifier.
+    let is_written = |verifier: &Node| match verifier.as_map() {
+        Some(keys) => keys.keys().any(|key| !key.ends_with("_proxy")),
+        None => !verifier.is_null(),
+    };
+    if !suite_node.get("verifier").is_some_and(is_written) || own.name == "dummy" {
         return false;
     }
     let runs_it = |step: &Step| {

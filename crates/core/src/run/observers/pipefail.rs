@@ -42,8 +42,9 @@ fn find_hint(command: &str, exit_code: i32) -> Option<String> {
         .iter()
         .position(|part| part.is_piped && !runs_one_of(part, &["echo", "printf"]))?;
     let last = commands[writer..].iter().find(|part| !part.is_piped)?;
-    // This is how these programs say no.
-    if exit_code == 1 && runs_one_of(last, &["grep", "diff", "cmp", "jq"]) {
+    // This is how these programs say no. A search in error output probably follows a command that fails.
+    let is_no = exit_code == 1 && runs_one_of(last, &["grep", "diff", "cmp", "jq"]);
+    if is_no && !command.contains("2>&1") {
         return None;
     }
     Some("Commands run with `pipefail`, so the exit code may be that of an earlier part of a pipe. If that part may fail, write `{ COMMAND || true; } | …`.".into())
@@ -58,6 +59,7 @@ mod tests {
         for (command, code, text) in [
             ("eval 'cat f | grep -q a'", 141, "is a broken pipe"),
             ("curl -s web | grep -Eq a", 18, "earlier part"),
+            ("wget db 2>&1 | grep refused", 1, "earlier part"),
             ("n=$(grep a f | wc -l)", 1, "|| true"),
         ] {
             assert!(

@@ -54,7 +54,10 @@ pub(crate) fn review_faults(evidence: &Evidence) -> FaultReview {
         let contacts = Vec::from_iter(
             paired.map(|(_, spans)| (spans[0], checks.best_contact(spans, |step| step == *check))),
         );
-        if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
+        if let Some((span, contact)) = worst_pairing(&contacts, is_continuous)
+            && !(contact == Contact::PassedAfterwards
+                && checks.follows_expected_failure(observations[0], span))
+        {
             let mut warning = warning(check, span, contact);
             // Without `during`, chance decides whether a command begins before the fault.
             warning.fails &=
@@ -168,6 +171,14 @@ impl<'a> Checks<'a> {
                     .push(warning(&span.step, span, Contact::NotMet));
             }
         }
+    }
+
+    /// Whether an earlier check has shown the outage, so that `check` is meant to see the recovery.
+    fn follows_expected_failure(&self, check: &Observation, span: &FaultSpan) -> bool {
+        let mut earlier = self
+            .not_before(&[span])
+            .take_while(|other| other.ended <= check.began);
+        earlier.any(|other| other.failure.is_some() && span.overlaps(other.began, other.ended))
     }
 
     /// Whether the run has no check but waits before its first fault, which only prepare it.
