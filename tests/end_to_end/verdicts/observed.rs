@@ -104,7 +104,10 @@ fn allowed_exits_are_reported() {
     project.write("kitchen.yml", &format!("{head}{steps}"));
     project.kitchen(TEST).exits(10).prints("[member-down]");
     project
-        .file("kitchen.local.yml", "driver: {allow_exit: true}")
+        .file(
+            "kitchen.local.yml",
+            "suites: [{name: worker, driver: {allow_exit: true}}]",
+        )
         .kitchen(GATE)
         .succeeds()
         .prints("worker exited with code 42");

@@ -175,10 +175,9 @@ impl<'a> Checks<'a> {
 
     /// Whether an earlier check has shown the outage, so that `check` is meant to see the recovery.
     fn follows_expected_failure(&self, check: &Observation, span: &FaultSpan) -> bool {
-        let mut earlier = self
-            .not_before(&[span])
-            .take_while(|other| other.ended <= check.began);
-        earlier.any(|other| other.failure.is_some() && span.overlaps(other.began, other.ended))
+        self.not_before(&[span])
+            .take_while(|other| other.ended <= check.began)
+            .any(|other| other.failure.is_some() && span.overlaps(other.began, other.ended))
     }
 
     /// Whether the run has no check but waits before its first fault, which only prepare it.
