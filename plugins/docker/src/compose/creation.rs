@@ -11,9 +11,10 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::explain::StartError;
-use super::health::{Subject, find_culprit, settle};
+use super::health::{Subject, find_culprit};
 use super::isolation::container_name;
 use super::resolved::Resolved;
+use super::settling::settle;
 use super::shared::{Outcome, Queue};
 use super::stack::Stack;
 use super::{cleanup, names, output};

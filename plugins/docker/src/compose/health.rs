@@ -1,22 +1,14 @@
-//! The health of a service's container, and the wait for it.
-
-use std::time::Duration;
+//! The health of a service's container.
 
 use banquet_sdk::{CRASH_LOOP, Error, Health, Result, Status};
 use banquet_sdk_tools::compose::Lifetime;
-use banquet_sdk_tools::tasks::{join_all, try_join_all};
+use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
 use bollard::models::{ContainerInspectResponse, HealthStatusEnum, RestartPolicyNameEnum};
-use tokio::time::Instant;
 
 use super::explain::StartError;
-use super::{probe, restart_policy};
 use crate::containers::{boot, container, find};
 use crate::engine::client::Engine;
-
-const POLL: Duration = Duration::from_millis(100);
-/// More restarts before a service is ready are a crash loop. With the engine's growing pauses, they take half a minute.
-const START_RESTARTS: u32 = 8;
 
 /// A container, and what is expected of it.
 #[derive(Clone, Debug)]
@@ -29,20 +21,13 @@ pub struct Subject {
     pub max_restarts: Option<u32>,
 }
 
-struct Finding {
-    health: Health,
+pub(super) struct Finding {
+    pub health: Health,
     /// Whether the health check has given up.
     is_unhealthy: bool,
-    has_restart_policy: bool,
+    pub has_restart_policy: bool,
     /// The number of its next restart, while it waits for that.
-    pending_restart: Option<u32>,
-}
-
-/// How long a wait bears with a service that restarts, if it has no `max_restarts`.
-#[derive(Clone, Copy)]
-enum Patience {
-    UntilRestart,
-    UntilSteady { max_restarts: u32 },
+    pub pending_restart: Option<u32>,
 }
 
 impl Subject {
@@ -50,7 +35,7 @@ impl Subject {
         Ok(self.inspect(engine).await?.health)
     }
 
-    async fn inspect(&self, engine: &Engine) -> Result<Finding> {
+    pub(super) async fn inspect(&self, engine: &Engine) -> Result<Finding> {
         let found = find::inspect(engine, &self.container).await?;
         let Some(found) = found.filter(|it| container::status(it) != Status::Absent) else {
             return Ok(Finding {
@@ -133,62 +118,7 @@ impl Subject {
         Health::NotReady(reason)
     }
 
-    /// Returns when the service is ready, and fails when it cannot become ready any more.
-    async fn wait(
-        &self,
-        engine: &Engine,
-        deadline: Instant,
-        patience: Patience,
-    ) -> Result<Finding, StartError> {
-        loop {
-            let mut finding = self.inspect(engine).await?;
-            let restart = finding
-                .pending_restart
-                .filter(|_| self.max_restarts.is_none());
-            match (patience, restart, &finding.health) {
-                (Patience::UntilRestart, Some(_), _) => return Ok(finding),
-                (Patience::UntilSteady { max_restarts }, Some(count), Health::NotReady(how))
-                    if count > max_restarts =>
-                {
-                    let how = format!("{CRASH_LOOP}: it {how}, at restart {count}");
-                    let hint = "If it needs more attempts, raise `max_restarts` of its driver.";
-                    return Err(self.start_error(&how, Some(hint)));
-                }
-                (Patience::UntilSteady { .. }, _, Health::Ready) if self.keeps_policy => {
-                    finding.health = probe::await_uptime(engine, self).await?;
-                }
-                _ => {}
-            }
-            if let Some(error) = self.failure(&finding) {
-                return Err(error);
-            }
-            match &finding.health {
-                Health::NotReady(how) if Instant::now() >= deadline => {
-                    return Err(self.too_slow(how));
-                }
-                Health::NotReady(_) => tokio::time::sleep(POLL).await,
-                _ => return Ok(finding),
-            }
-        }
-    }
-
-    /// For a service with a restart policy, when all others are ready.
-    async fn wait_until_steady(
-        &self,
-        engine: &Engine,
-        deadline: Instant,
-    ) -> Result<(), StartError> {
-        let earlier = self.inspect(engine).await?.pending_restart;
-        let max_restarts = START_RESTARTS.max(earlier.unwrap_or_default() + 1);
-        self.wait(engine, deadline, Patience::UntilSteady { max_restarts })
-            .await?;
-        if !self.allow_exit && !self.keeps_policy {
-            restart_policy::set(engine, &self.container, restart_policy::OFF).await?;
-        }
-        Ok(())
-    }
-
-    fn failure(&self, finding: &Finding) -> Option<StartError> {
+    pub(super) fn failure(&self, finding: &Finding) -> Option<StartError> {
         match &finding.health {
             Health::Exited(how) if how.starts_with(CRASH_LOOP) => Some(self.start_error(how, None)),
             Health::Exited(how) => {
@@ -201,12 +131,12 @@ impl Subject {
         }
     }
 
-    fn too_slow(&self, how: &str) -> StartError {
+    pub(super) fn too_slow(&self, how: &str) -> StartError {
         let hint = "If it needs more time, raise `start_timeout` of the driver.";
         self.start_error(how, Some(hint))
     }
 
-    fn start_error(&self, how: &str, hint: Option<&str>) -> StartError {
+    pub(super) fn start_error(&self, how: &str, hint: Option<&str>) -> StartError {
         let mut error = Error::action(format!("the service {} {how}", self.suite));
         error.hints.extend(hint.map(String::from));
         StartError::in_service(&self.suite, error)
@@ -234,26 +164,6 @@ fn last_probe(found: &ContainerInspectResponse) -> String {
         ),
         None => format!(": its health check exits with {code}"),
     }
-}
-
-/// Waits until all `subjects` are ready. A restart policy can be a service's way to wait for another one, so
-/// its restarts count only when the others are ready.
-pub async fn settle(
-    engine: &Engine,
-    subjects: &[Subject],
-    deadline: Instant,
-) -> Result<(), StartError> {
-    let waits = subjects
-        .iter()
-        .map(|subject| subject.wait(engine, deadline, Patience::UntilRestart));
-    let findings = try_join_all(waits).await?;
-    let with_policy = subjects
-        .iter()
-        .zip(findings)
-        .filter(|(_, finding)| finding.has_restart_policy);
-    try_join_all(with_policy.map(|(subject, _)| subject.wait_until_steady(engine, deadline)))
-        .await?;
-    Ok(())
 }
 
 /// The service that has made `compose up` fail or time out, if it was one that had been started.

@@ -32,6 +32,7 @@ mod restart_policy;
 mod secrets;
 mod services;
 mod settings;
+mod settling;
 mod shared;
 mod shared_originals;
 mod stack;
