@@ -131,6 +131,10 @@ fn whole(block: &Block) -> Result<String, String> {
     if !map.contains_key("platforms") {
         text.push_str(platforms);
     }
+    let has_driver = map.contains_key("driver") || map.contains_key("compose");
+    if map.contains_key("multisuites") && !has_driver {
+        text.push_str("driver: dummy\n");
+    }
     if !map.contains_key("suites") {
         text.push_str(if map.contains_key("multisuites") {
             SUITES
