@@ -321,7 +321,6 @@ fn containers_report_their_host_names() {
     require("docker");
     let text = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}
 provisioner: {name: shell, command: 'true', sudo: false}
-verifier: {name: shell, command: 'true'}
 platforms: [{name: box}]
 suites: [{name: a}, {name: b, driver: {hostname: other}}]
 multisuites:
