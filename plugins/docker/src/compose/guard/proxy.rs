@@ -144,9 +144,11 @@ impl Relay {
             head.headers.remove(CONTENT_LENGTH);
             Either::Right(Full::from(content.to_string()))
         } else {
-            rules
-                .review(&route, &mut head.uri, &mut Value::Null)
-                .await?;
+            let review = rules.review(&route, &mut head.uri, &mut Value::Null).await;
+            if let Err(denial) = review {
+                discard(body).await;
+                return Err(denial);
+            }
             Either::Left(body)
         };
         if let Some(server) = &upstream.server {
@@ -188,6 +190,11 @@ impl Relay {
             server: find_server(&address).and_then(|server| server.parse().ok()),
         })
     }
+}
+
+/// If the connection closed while a client was still writing, it would report that instead of the refusal.
+async fn discard(mut body: Incoming) {
+    while let Some(Ok(_)) = body.frame().await {}
 }
 
 async fn read_json(body: Incoming) -> Result<Value, Error> {
