@@ -73,7 +73,16 @@ install_common() {
         return 1
     fi
     install_conda_package cargo-nextest cargo-nextest
+    install_compose
+    install_buildx
     start_docker
+}
+
+# usage: link_docker_plugin NAME PROGRAM. A plugin that the machine has stays.
+link_docker_plugin() {
+    ! docker "$1" version >/dev/null 2>&1 || return 0
+    mkdir -p /usr/local/lib/docker/cli-plugins
+    ln -sf "$2" "/usr/local/lib/docker/cli-plugins/docker-$1"
 }
 
 install_testinfra() {
@@ -86,12 +95,13 @@ install_compose() {
     local program=$tools/docker-compose/bin/docker-compose
     [ -x "$program" ] || micromamba create -qy -p "$tools/docker-compose" -c conda-forge docker-compose >/dev/null
     ln -sf "$program" "$tools/bin/"
+    link_docker_plugin compose "$program"
 }
 
 # conda-forge's build has no version, and Compose refuses it.
 install_buildx() {
     unpack_debian_packages "$tools/buildx" sid "$(dpkg --print-architecture)" docker-buildx
-    ln -sf "$tools/buildx/usr/libexec/docker/cli-plugins/docker-buildx" "$tools/bin/"
+    link_docker_plugin buildx "$tools/buildx/usr/libexec/docker/cli-plugins/docker-buildx"
 }
 
 install_testcontainers() {
@@ -108,16 +118,13 @@ install_linters() {
     install_conda_package actionlint actionlint
 }
 
-# Installs one of the `needs` of a suite, or adds its images to the array `images`.
+# Installs one need of a test or a suite, or adds its images to the array `images`. A need that is not named
+# here is a package of Debian.
 install_requirement() {
     case $1 in
-    curl | git | ip | nextest | nftables | nsenter | openssl | pgrep | ps | python3 | ssh-keygen) ;; # see install_common
-    kitchen | released-kitchen | route) ;;
-    bats | chromium | csh | fish | jq | librarian-puppet | make | nginx | r10k | rake | ruby | sshpass | strace | tcsh | uidmap)
-        install_debian_packages "$1"
-        ;;
+    buildx | ip | nextest | nsenter | pgrep | ps | ssh-keygen) ;; # see install_common
+    bash | memusage | ordinary-user | prove | released-kitchen | root | route | sandbox | terminal | time | user-sandbox) ;;
     ansible) install_debian_packages ansible-core ;;
-    bindfs | iptables | ntfs-3g) install_debian_packages "$1" ;;
     netem) tests/kit/has-netem 2>/dev/null || BANQUET_SKIP+=,$1 ;; # a part of the kernel
     podman) install_debian_packages podman netavark aardvark-dns catatonit ;;
     registry) install_debian_packages docker-registry ;;
@@ -125,8 +132,7 @@ install_requirement() {
     serverspec) install_debian_packages ruby-serverspec ;;
     sshd) install_debian_packages openssh-server ;;
     xmllint) install_debian_packages libxml2-utils ;;
-    testinfra) install_testinfra ;;
-    buildx | testcontainers) "install_$1" ;;
+    testcontainers | testinfra) "install_$1" ;;
     cargo-fuzz)
         install_debian_packages g++
         env -u CARGO_TARGET_DIR cargo install --quiet --locked --debug --root "$tools" cargo-fuzz@^0.13
@@ -135,11 +141,7 @@ install_requirement() {
         install_python_packages schemathesis 'schemathesis==4.*'
         ln -sf "$tools/schemathesis/bin/schemathesis" "$tools/bin/"
         ;;
-    compose)
-        install_compose
-        images+=(busybox)
-        ;;
-    docker) images+=(busybox) ;;
+    compose | docker) images+=(busybox) ;;
     docker-debian) images+=(debian) ;;
     docker-*) images+=("debian-${1#docker-}") ;;
     service-*) images+=("$1") ;;
@@ -163,10 +165,7 @@ install_requirement() {
     current-engine) install_current_engine ;;
     maturin) install_wheel_tools ;;
     hosts | kubernetes | metal | packages | qemu | site | targets | vagrant) "install_for_$1" ;;
-    *)
-        echo "A suite needs $1. Add it to install_requirement in .ci/install.sh." >&2
-        return 1
-        ;;
+    *) install_debian_packages "$1" ;;
     esac
 }
 

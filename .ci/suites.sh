@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # Functions of .ci/run that run the gate and the suites. A suite needs a function run_NAME only if it is
-# more than the tests of the profile NAME in .config/nextest.toml.
+# more than its Rust tests.
 : "${scratch:?}"
 
-install_suite() {
+# usage: install_needs NEED…
+install_needs() {
     local need
     images=()
-    install_common
-    for need in $(read_suite "$1" needs); do
+    for need in "$@"; do
         install_requirement "$need"
     done
     [ ${#images[@]} -gt 0 ] || return 0
@@ -15,11 +15,15 @@ install_suite() {
     finish_job images quiet
 }
 
+# Builds the Rust tests of a suite, and installs what they and its other steps need.
 prepare_suite() {
-    stage "$1: installation, and beside it the build"
-    start_job build cargo build --locked
-    install_suite "$1"
-    finish_job build quiet
+    local needs
+    stage "$1: build"
+    cargo build --quiet --locked
+    needs=$(read_suite "$1" needs && tests/run --suite "$1" --needs)
+    stage "$1: installation"
+    # shellcheck disable=SC2086 # words
+    install_needs $needs
 }
 
 test_suite() {
@@ -49,10 +53,18 @@ check_readme() {
     .ci/minimal "$@" env EXCEPT='^(cargo install|kitchen) ' .ci/readme-commands README.md
 }
 
+run_clippy() {
+    local target
+    cargo clippy --quiet --features kubernetes --all-targets --locked -- -D warnings
+    install_cross_libraries
+    for target in x86_64-pc-windows-msvc aarch64-apple-darwin; do
+        .ci/hosts/cargo "$target" clippy --quiet -p banquet -p banquet-host-tests --lib --bins --test hosts -- -D warnings
+    done
+}
+
 run_quick() {
     stage "installation, and beside it clippy"
-    start_job clippy cargo clippy --quiet --features kubernetes --all-targets --locked -- -D warnings
-    install_suite smoke
+    start_job clippy run_clippy
     install_linters
     start_job images fixtures/images/build debian-minimal
 
@@ -66,35 +78,30 @@ run_quick() {
     cargo deny --locked --log-level error check licenses bans sources
     .ci/advisories
 
-    stage "the rest of clippy"
+    stage "the rest of clippy, for Linux, Windows and macOS"
     finish_job clippy
     finish_job images quiet
 
     stage "the README's first command and tests/run, on a minimal Debian"
     check_readme
-    .ci/check-suites
+    prepare_suite smoke
     test_suite smoke
 }
 
-run_unprivileged() {
-    prepare_suite unprivileged
-    stage "unprivileged: the first level without namespaces"
-    BANQUET_REQUIRE='' .ci/minimal --no-namespaces tests/run
-    stage "unprivileged: the README as an ordinary user, with nextest"
-    BANQUET_REQUIRE=sandbox,user-sandbox check_readme --user --nextest
-}
-
-run_plain() {
-    prepare_suite plain
-    stage "plain: cargo test"
+run_minimal() {
+    stage "minimal: cargo test"
     BANQUET_REQUIRE=sandbox .ci/minimal cargo test --locked --no-fail-fast
+    stage "minimal: the first level without namespaces"
+    BANQUET_REQUIRE='' .ci/minimal --no-namespaces tests/run
+    stage "minimal: the README as an ordinary user, with nextest"
+    BANQUET_REQUIRE=sandbox,user-sandbox check_readme --user --nextest
 }
 
 run_pages() {
     local pages
     prepare_suite pages
     test_suite pages
-    # The gate and the suites `windows`, `packages`, `qemu` and `rustdoc` run the other five.
+    # The gate and the suites `windows`, `packages`, `qemu` and `libraries` run the other five.
     mapfile -t pages < <(git grep --untracked -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md \
         :!docs/guides/{power-cut,library}.md)
     check_pages "$CARGO_TARGET_DIR/debug" "${pages[@]}"
@@ -109,7 +116,8 @@ run_qemu() {
     KITCHEN_LOCAL_YAML=$scratch/small-guest.yml check_pages "$CARGO_TARGET_DIR/debug" "$page"
 }
 
-run_rustdoc() {
+run_libraries() {
+    local unpublished=(--exclude=banquet-{chaos,features,host-tests,test-kit,test-macros})
     stage "documentation of the libraries"
     RUSTDOCFLAGS="-D warnings" cargo doc --quiet --workspace --exclude banquet-ec2 --lib --no-deps --locked
     stage "examples in the documentation"
@@ -117,6 +125,16 @@ run_rustdoc() {
     # A crate of its own, unlike a doctest, also proves the guide's Cargo.toml.
     stage "commands of docs/guides/library.md"
     CARGO_PROFILE_DEV_DEBUG=false .ci/readme-commands docs/guides/library.md
+
+    stage "cargo package"
+    # Cargo would reuse the crates that it unpacked in an earlier run, unless the directory has a new path.
+    mkdir -p "$CARGO_TARGET_DIR/crates"
+    ln -s "$CARGO_TARGET_DIR/crates" "$scratch/crates"
+    # Without --offline, it updates the index once for each crate.
+    cargo fetch --quiet --locked
+    # An unpacked crate lacks the workspace's profile, and would be compiled with debug information.
+    CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false \
+        cargo package --workspace "${unpublished[@]}" --locked --offline --allow-dirty --target-dir "$scratch/crates"
 }
 
 run_site() {
@@ -130,7 +148,7 @@ run_site() {
 
 run_fuzz() {
     local target
-    install_suite fuzz
+    install_requirement cargo-fuzz
     stage "fuzz: format and clippy"
     cp Cargo.lock tests/fuzz
     cargo fmt --manifest-path tests/fuzz/Cargo.toml --check
@@ -164,9 +182,8 @@ run_openstack() {
 
 run_kubernetes() {
     prepare_suite kubernetes
-    stage "kubernetes: clippy and build"
+    stage "kubernetes: clippy"
     cargo clippy --quiet -p banquet-kubernetes --all-targets --locked -- -D warnings
-    .ci/check-suites -p banquet-kubernetes
     start_service BANQUET_KUBERNETES fixtures/kubernetes/cluster serve
     test_suite kubernetes
 }
@@ -188,26 +205,24 @@ run_benches() {
 
 run_ec2() {
     prepare_suite ec2
-    stage "ec2: clippy and build"
+    stage "ec2: clippy"
     cargo clippy --quiet --workspace --features ec2,kubernetes --all-targets --locked -- -D warnings
-    .ci/check-suites -p banquet-ec2
     start_service BANQUET_EC2 "$BANQUET_MOTO" plugins/ec2/tests/moto/cloud.py
     test_suite ec2
 }
 
 run_docker28() {
-    local suite wanted=()
-    prepare_suite docker28
-    for suite in engines compose compose-parity; do
-        install_suite "$suite"
+    local suite wanted=() suites=(docker28 docker compose smoke)
+    for suite in "${suites[@]}"; do
+        prepare_suite "$suite"
         wanted+=("${images[@]/#/banquet/}")
     done
     # There is no route to the registry of crates beside that engine.
     cargo fetch --quiet --locked
     stage "docker28: tests"
     # shellcheck disable=SC2016 # expanded by the shell that runs it
-    IMAGES=${wanted[*]/%/:1} BANQUET_SKIP=podman run_client .ci/current-engine sh -c \
-        'status=0; for suite in docker28 engines compose compose-parity; do tests/run --suite $suite || status=1; done; exit $status'
+    IMAGES=${wanted[*]/%/:1} BANQUET_SKIP+=,podman,stock-kernel run_client .ci/current-engine sh -c \
+        'status=0; for suite; do tests/run --suite "$suite" || status=1; done; exit $status' sh "${suites[@]}"
 }
 
 # Packs the program that .ci/hosts/cargo has built, and unpacks the archive in $scratch/TARGET.
@@ -222,12 +237,11 @@ pack_cross_build() (
     cmp "$program" banquet-*/bin/"$2"
 )
 
-run_targets() {
+check_targets() {
     local target targets static=x86_64-unknown-linux-musl arm=aarch64-unknown-linux-musl
-    prepare_suite targets
     mapfile -t targets < <(sed -n 's/.*, target: \(.*\)}$/\1/p' .github/workflows/release.yml)
     for target in "${targets[@]:?the workflow has no targets}"; do
-        stage "targets: $target"
+        stage "hosts: $target"
         case $target in
         x86_64-unknown-linux-gnu) ;; # built above, and by the suite `packages`
         *-musl) .ci/hosts/cargo "$target" build --quiet -p banquet ;;
@@ -236,7 +250,7 @@ run_targets() {
         *) .ci/hosts/cargo "$target" check --quiet -p banquet ;;
         esac
     done
-    stage "targets: the static programs"
+    stage "hosts: the static programs"
     pack_cross_build $arm kitchen
     qemu-aarch64 "$scratch/$arm"/banquet-*/bin/kitchen -C fixtures/hello-db validate
     qemu-aarch64 "$scratch/$arm"/banquet-*/lib/banquet/banquet-helper-aarch64 </dev/null >/dev/null
@@ -246,25 +260,11 @@ run_targets() {
         kitchen -C "$scratch/$static"/banquet-*/share/doc/banquet/hello-db test --require-tests
 }
 
-run_crates() {
-    local unpublished=(--exclude=banquet-{chaos,features,host-tests,test-kit,test-macros})
-    stage "crates: cargo package"
-    # Cargo would reuse the crates that it unpacked in an earlier run, unless the directory has a new path.
-    mkdir -p "$CARGO_TARGET_DIR/crates"
-    ln -s "$CARGO_TARGET_DIR/crates" "$scratch/crates"
-    # Without --offline, it updates the index once for each crate.
-    cargo fetch --quiet --locked
-    # An unpacked crate lacks the workspace's profile, and would be compiled with debug information.
-    CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false \
-        cargo package --workspace "${unpublished[@]}" --locked --offline --allow-dirty --target-dir "$scratch/crates"
-}
-
 run_hosts() {
     local system
     prepare_suite hosts
     for system in windows macos; do
-        stage "hosts: clippy and build for $system"
-        .ci/hosts/cargo "$system" clippy --quiet -p banquet -p banquet-host-tests --lib --bins --test hosts -- -D warnings
+        stage "hosts: build for $system"
         .ci/hosts/cargo "$system" build --quiet -p banquet
     done
     stage "hosts: archives"
@@ -282,12 +282,13 @@ run_hosts() {
     # Wine 8 forgets that an access list inherits nothing.
     run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --include-ignored --skip a_private_file_stays_private
     test_suite hosts
+    check_targets
 }
 
 run_packages() {
     local install
     stage "packages: installation"
-    install_suite packages
+    install_needs compose packages maturin
     stage "packages: release build"
     # The README's command, for the last commit and with every driver. It installs into a directory
     # of this run, and leaves the contributor's `kitchen` alone.

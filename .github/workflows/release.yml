@@ -1,4 +1,4 @@
-# Tests and packs every target. For a tag, it also drafts a release. The logic is in packaging/.
+# Runs all suites, and tests and packs every target. For a tag, it also drafts a release. The logic is in packaging/.
 name: Release
 on:
   push:
@@ -13,6 +13,9 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
+  suites:
+    uses: ./.github/workflows/suites.yml
+
   build:
     runs-on: ${{ matrix.runner }}
     # The programs would need the glibc of the runner. packaging/install relies on that of Debian 12.
@@ -58,7 +61,7 @@ jobs:
         with: {name: "packages-${{ matrix.target }}", path: "packages/banquet*"}
 
   publish:
-    needs: build
+    needs: [suites, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

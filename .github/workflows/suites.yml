@@ -1,7 +1,8 @@
 name: Suites
 on:
   schedule:
-    - cron: "17 2 * * 1"
+    - cron: "17 2 * * *"
+  workflow_call:
   workflow_dispatch:
 permissions:
   contents: read
@@ -15,10 +16,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
-      # The files of `corpus` are not part of the project.
       - id: list
         working-directory: tests/suites
-        run: echo "suites=$(jq -cn '$ARGS.positional - ["corpus"]' --args -- *)" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(jq -cn '$ARGS.positional' --args -- *)" >>"$GITHUB_OUTPUT"
 
   suite:
     needs: list

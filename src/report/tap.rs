@@ -148,7 +148,7 @@ mod tests {
 
     use super::*;
 
-    #[banquet_test_kit::ignore_without("prove")]
+    #[banquet_test_kit::needs("prove")]
     #[test]
     fn prove_parses_any_name_and_message() {
         let long = "\"\\#".repeat(30_000);

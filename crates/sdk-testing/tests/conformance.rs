@@ -300,8 +300,8 @@ async fn a_driver_that_trusts_one_answer_of_a_slow_engine_is_found() {
     );
 }
 
+#[banquet_test_macros::needs("time")]
 #[tokio::test]
-#[ignore = "slow"]
 async fn faults_of_connections_are_found() {
     for (defect, found) in [
         (Defect::MergesStreams, "streams are apart and complete"),

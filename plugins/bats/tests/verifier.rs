@@ -5,15 +5,15 @@ use banquet_bats::Bats;
 use banquet_exec::transport;
 use banquet_sdk::{CaseStatus, ErrorKind, Verifier};
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
+use banquet_test_kit::needs;
 use serde_json::json;
 
 fn bench() -> Bench {
-    banquet_test_kit::require("bats");
     Bench::new(Bats, transport::Exec)
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn it_conforms() {
     let bench = bench();
     let bench = bench
@@ -30,8 +30,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn tests_of_the_suite_are_cases_with_times_and_messages() {
     let bench = bench();
     let bench = bench
@@ -53,8 +53,8 @@ async fn tests_of_the_suite_are_cases_with_times_and_messages() {
     assert_eq!(cases[2].message.as_deref(), Some("no time"));
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn a_file_that_was_taken_away_is_not_run_again() {
     let bench = bench();
     let bench = bench
@@ -81,15 +81,15 @@ async fn a_file_that_was_taken_away_is_not_run_again() {
     assert!(sent.join("a.bats").exists() && !sent.join("b.bats").exists());
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn no_tests_are_no_cases() {
     let bench = bench();
     assert_eq!(bench.verify(json!({})).await.unwrap(), []);
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn a_test_file_that_is_no_bash_is_a_failed_case() {
     let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' {\n");
@@ -101,8 +101,8 @@ async fn a_test_file_that_is_no_bash_is_a_failed_case() {
     assert!(failed, "{ended:?}");
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
     let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' { true; }\n");
@@ -130,8 +130,8 @@ async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
     assert_eq!(findings, []);
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn an_install_command_runs_before_the_first_tests() {
     let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' { true; }\n");
@@ -146,8 +146,8 @@ async fn an_install_command_runs_before_the_first_tests() {
     assert_eq!(error.message, "install the test tool: exit 7: exit code 7");
 }
 
+#[needs("bats")]
 #[tokio::test]
-#[ignore = "needs bats"]
 async fn paths_that_are_not_there_or_collide_are_config_errors() {
     let bench = bench();
     let bench = bench.file("a/bats/x.bats", "").file("b/bats/y.bats", "");

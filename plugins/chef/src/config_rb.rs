@@ -147,12 +147,10 @@ mod tests {
         assert_eq!(node_name(&Map::new(), "i"), "i");
     }
 
+    #[banquet_test_kit::needs("ruby")]
     #[test]
-    #[ignore = "needs ruby"]
     fn ruby_reads_texts_as_texts_and_symbols_as_symbols() {
         let ruby_command = || std::process::Command::new("ruby");
-        let found = ruby_command().arg("-v").output();
-        banquet_test_kit::require_with("ruby", found.map(drop).map_err(|it| it.to_string()));
         let texts = [
             "#{6*7}", "#$0", "#@a", "::1", ":", ":8080", ":a b", ":a;exit", "a\r\nb\\",
         ];

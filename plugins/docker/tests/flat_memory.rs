@@ -5,16 +5,15 @@
 use banquet_docker::{Docker, DockerTransport};
 use banquet_sdk::{Exec, ExitStatus};
 use banquet_test_kit::memory::{ByteCount, own_peak_kib};
-use banquet_test_kit::{Fixture, Machine, check_images};
+use banquet_test_kit::{Fixture, Machine, needs};
 use serde_json::json;
 
 const BYTES: u64 = 200_000_000;
 const MOST_KIB: u64 = 64 * 1024;
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn much_output_is_complete_and_memory_stays_flat() {
-    banquet_test_kit::require_with("docker", check_images(&["busybox"]));
     let fixture = Fixture::unique("busybox");
     let (driver, transport) = (Docker::default(), DockerTransport::default());
     let cx = fixture.context(None, "web", json!({"image": "banquet/busybox:1"}));

@@ -4,14 +4,14 @@
 
 use banquet_exec::transport::Exec;
 use banquet_sdk::Exec as Request;
-use banquet_test_kit::Fixture;
 use banquet_test_kit::memory::{ByteCount, own_peak_kib};
+use banquet_test_kit::{Fixture, needs};
 
 const LINES: u64 = 200_000;
 const MOST_KIB: u64 = 64 * 1024;
 
+#[needs("time")]
 #[tokio::test]
-#[ignore = "slow"]
 async fn two_hundred_megabytes_pass_through() {
     let fixture = Fixture::new("here");
     let connection = fixture.connect(&Exec).await;

@@ -7,6 +7,7 @@ use banquet_exec::transport;
 use banquet_goss::Goss;
 use banquet_sdk::{ErrorKind, Verifier};
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 const STAND_IN: &str = include_str!("stand-in");
@@ -80,10 +81,9 @@ async fn every_gossfile_is_validated_with_the_variables() {
     );
 }
 
+#[needs("curl")]
 #[tokio::test]
-#[ignore = "needs curl"]
 async fn goss_is_fetched_where_it_is_not_there() {
-    banquet_test_kit::require("curl");
     let bench = bench()
         .file(&format!("{TESTS}/a.yml"), &gossfile("/etc/passwd"))
         .file("releases/v9/goss-linux-amd64", STAND_IN)

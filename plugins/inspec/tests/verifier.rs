@@ -13,12 +13,12 @@ use banquet_sdk::{
     Verifier, WinrmTarget, async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 const STAND_IN: &str = include_str!("stand-in");
 
 fn bench() -> Bench {
-    banquet_test_kit::require("python3");
     Bench::new(Inspec::chef(), transport::Exec).program("bin/inspec", STAND_IN)
 }
 
@@ -74,8 +74,8 @@ impl Verifier for Here {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn it_conforms() {
     let bench = bench();
     let bench = bench.file("good/a.rb", "").file("bad/a.rb", "");
@@ -91,8 +91,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_wrong_setting_is_named_before_anything_runs() {
     let bench = bench();
     for (values, key) in [
@@ -114,8 +114,8 @@ async fn a_wrong_setting_is_named_before_anything_runs() {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn the_suites_tests_and_those_that_are_named_are_run_once_each() {
     let bench = bench();
     let bench = bench
@@ -149,8 +149,8 @@ async fn the_suites_tests_and_those_that_are_named_are_run_once_each() {
     assert!(bench.said().contains("Profile Summary"), "{}", bench.said());
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn beside_other_frameworks_the_tests_are_in_a_directory_of_their_own() {
     let bench = bench();
     let bench = bench.file("test/integration/web/bats/a.bats", "");
@@ -168,8 +168,8 @@ async fn beside_other_frameworks_the_tests_are_in_a_directory_of_their_own() {
     );
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn inputs_controls_waivers_and_plugins_reach_inspec() {
     let bench = bench();
     let bench = bench
@@ -203,8 +203,8 @@ async fn inputs_controls_waivers_and_plugins_reach_inspec() {
     assert_eq!(seen["flags"], flags);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_machine_with_ssh_is_reached_without_a_secret_in_arguments() {
     let bench = bench();
     let bench = bench
@@ -231,8 +231,8 @@ async fn a_machine_with_ssh_is_reached_without_a_secret_in_arguments() {
     assert!(!seen["flags"].to_string().contains("secret"));
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_git_branch_becomes_a_profile_that_depends_on_it() {
     let bench = bench();
     let tests = json!([{"name": "os", "git": "https://example.org/os.git", "branch": "next"}]);
@@ -242,8 +242,8 @@ async fn a_git_branch_becomes_a_profile_that_depends_on_it() {
     assert_eq!(results(&cases), ["+ only: profile"]);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
     let bench = bench();
     let bench = bench.file("test/integration/web/a_test.rb", "");
@@ -254,8 +254,8 @@ async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
     assert!(bench.root().join("own.json").exists());
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn what_keeps_inspec_from_testing_is_reported() {
     let bench = bench();
     let bench = bench.file("test/integration/web/a_test.rb", "");
@@ -290,8 +290,8 @@ async fn what_keeps_inspec_from_testing_is_reported() {
     );
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_dependency_counts_from_the_project_or_from_the_profile() {
     for path in ["test/integration/common", "../common"] {
         let bench = bench();
@@ -304,8 +304,8 @@ async fn a_dependency_counts_from_the_project_or_from_the_profile() {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_profile_that_does_not_load_is_a_failed_case_beside_the_others() {
     let bench = bench();
     let bench = bench.file("good/a.rb", "").file("broken/a.rb", "");
@@ -315,8 +315,8 @@ async fn a_profile_that_does_not_load_is_a_failed_case_beside_the_others() {
     assert_eq!(cases[1].message.as_deref(), Some("syntax error"));
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_git_repository_needs_no_suffix() {
     let bench = bench();
     let bench = bench.file("repository/HEAD", "");
@@ -325,8 +325,8 @@ async fn a_git_repository_needs_no_suffix() {
     assert_eq!(results(&cases.unwrap()), ["+ only: profile"]);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_profile_runs_once_under_any_spelling_and_gets_small_numbers() {
     let bench = bench();
     let bench = bench.file("test/integration/web/a.rb", "");
@@ -337,8 +337,8 @@ async fn a_profile_runs_once_under_any_spelling_and_gets_small_numbers() {
     assert_eq!(seen(&bench)["inputs"], json!([{"small": 1e-7}]));
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn basic_authentication_of_winrm_takes_effect() {
     let bench = bench();
     let bench = bench.file("test/integration/web/a.rb", "");
@@ -351,8 +351,8 @@ async fn basic_authentication_of_winrm_takes_effect() {
     assert_eq!(seen(&bench)["options"]["winrm_transport"], "plaintext");
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn suite_name_selects_the_tests_of_another_suite() {
     let bench = bench();
     let bench = bench

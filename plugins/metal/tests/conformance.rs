@@ -7,14 +7,13 @@ use std::process::Command;
 use banquet_metal::Metal;
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use banquet_test_kit::stand_ins::lab;
 use serde_json::json;
 
+#[needs("metal")]
 #[tokio::test]
-#[ignore = "needs metal"]
 async fn driver_conforms() {
-    require("metal");
     let Ok(fingerprint) = std::env::var("BMC_FINGERPRINT") else {
         // The driver runs in this process, which must be in the lab's network.
         let mut again = Command::new(lab::fixture().join("lab/run"));

@@ -4,7 +4,7 @@ use banquet_docker::{Docker, DockerTransport};
 use banquet_puppet::Puppet;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use banquet_test_kit::Container;
+use banquet_test_kit::{Container, needs};
 use serde_json::{Value, json};
 
 type Machine = Container<Docker, DockerTransport>;
@@ -19,8 +19,8 @@ fn own(mut values: Value) -> Value {
 const METADATA: &str = r#"{"name": "me-own", "version": "1.0.0", "author": "me", "license": "none",
     "summary": "own", "source": "none", "dependencies": []}"#;
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn it_conforms() {
     let machine = Machine::of("puppet").await;
     let machine = machine
@@ -37,8 +37,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn modules_hiera_and_facts_of_all_kinds_arrive() {
     let machine = Machine::of("puppet").await;
     let machine = machine
@@ -84,8 +84,8 @@ async fn modules_hiera_and_facts_of_all_kinds_arrive() {
     assert_eq!(again.changes, Changes::Unchanged);
 }
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn failures_are_reported_in_puppets_words() {
     let machine = Machine::of("puppet").await;
     let machine = machine
@@ -120,8 +120,8 @@ async fn failures_are_reported_in_puppets_words() {
     machine.converge(&Puppet, loose).await.unwrap();
 }
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn an_environment_is_made_and_commands_run_around() {
     let machine = Machine::of("puppet").await;
     let machine = machine
@@ -140,8 +140,8 @@ async fn an_environment_is_made_and_commands_run_around() {
     assert_eq!(printed, "testing\nbefore\nafter\n");
 }
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn a_missing_puppet_or_manifest_is_reported() {
     let machine = Machine::of("puppet").await;
     let error = machine.converge(&Puppet, own(json!({}))).await.unwrap_err();
@@ -171,16 +171,9 @@ async fn a_missing_puppet_or_manifest_is_reported() {
 }
 
 /// Both programs of the workstation download a module from a repository.
+#[needs("git", "r10k", "librarian-puppet", "docker-puppet")]
 #[tokio::test]
-#[ignore = "needs git, r10k, librarian-puppet, docker-puppet"]
 async fn modules_of_a_puppetfile_are_downloaded() {
-    let here = |program: &str| match banquet_sdk_tools::tool::on_path(program) {
-        Some(_) => Ok(()),
-        None => Err(format!("no {program} on the PATH")),
-    };
-    for program in ["git", "r10k", "librarian-puppet"] {
-        banquet_test_kit::require_with(program, here(program));
-    }
     let machine = Machine::of("puppet").await;
     let repository = machine.root().join("far");
     let puppetfile = format!("mod 'far', :git => 'file://{}'\n", repository.display());
@@ -217,8 +210,8 @@ async fn modules_of_a_puppetfile_are_downloaded() {
     assert!(error.message.starts_with("r10k of "), "{error}");
 }
 
+#[needs("docker-puppet")]
 #[tokio::test]
-#[ignore = "needs docker-puppet"]
 async fn specs_and_nested_directories_of_modules_arrive() {
     let machine = Machine::of("puppet").await;
     let machine = machine

@@ -8,7 +8,7 @@ use banquet_sdk::monitor::{Effort, Ending, Endpoint, Monitor, Monitoring, Readin
 use banquet_sdk::{Driver, Power, RelayPlace, Status};
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
-use banquet_test_kit::{Fixture, Machine, require, small_guest};
+use banquet_test_kit::{Fixture, Machine, needs, small_guest};
 use serde_json::{Value, json};
 
 fn guest_settings() -> Value {
@@ -22,10 +22,9 @@ fn guest_settings() -> Value {
     })
 }
 
+#[needs("qemu")]
 #[tokio::test]
-#[ignore = "needs qemu"]
 async fn driver_conforms() {
-    require("qemu");
     let driver = Qemu::new(env!("CARGO_BIN_EXE_banquet-qemu").into());
     let subject = Subject::new(driver, Ssh::default()).driver_settings(guest_settings());
     conformance::driver(&subject).await;
@@ -73,10 +72,9 @@ impl Drop for Guest<'_> {
     }
 }
 
+#[needs("qemu")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs qemu"]
 async fn monitor_counts_traffic_and_tells_endings_apart() {
-    require("qemu");
     let driver = Qemu::new(env!("CARGO_BIN_EXE_banquet-qemu").into());
     let (fixture, ssh) = (Fixture::unique("vm"), Ssh::default());
     let [mut a, mut b] = ["a", "b"].map(|suite| {

@@ -4,7 +4,7 @@ use banquet_docker::{Docker, DockerTransport};
 use banquet_salt::Salt;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use banquet_test_kit::Container;
+use banquet_test_kit::{Container, needs};
 use serde_json::{Value, json};
 
 type Machine = Container<Docker, DockerTransport>;
@@ -16,8 +16,8 @@ fn state(name: &str) -> Value {
     })
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn it_conforms() {
     let machine = Machine::of("salt").await;
     let machine = machine
@@ -37,8 +37,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn pillars_grains_and_settings_of_the_minion_arrive() {
     let machine = Machine::of("salt").await;
     let machine = machine
@@ -83,8 +83,8 @@ async fn pillars_grains_and_settings_of_the_minion_arrive() {
     );
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn failures_are_reported_in_salts_words() {
     let machine = Machine::of("salt").await;
     let machine = machine
@@ -120,8 +120,8 @@ async fn failures_are_reported_in_salts_words() {
     }
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn a_missing_salt_and_another_version_are_reported() {
     let machine = Machine::of("salt").await;
     let machine = machine.file("web/init.sls", "one:\n  test.nop\n");
@@ -158,8 +158,8 @@ async fn a_missing_salt_and_another_version_are_reported() {
     );
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn a_fetched_formula_joins_the_projects_states_of_its_name() {
     let machine = Machine::of("salt").await;
     let machine = machine
@@ -183,8 +183,8 @@ async fn a_fetched_formula_joins_the_projects_states_of_its_name() {
     assert!(both.starts_with("project"), "{both}");
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn commands_run_before_and_a_failure_of_theirs_is_one() {
     let machine = Machine::of("salt").await;
     let machine = machine.file("web/init.sls", "one:\n  test.nop\n");
@@ -204,8 +204,8 @@ async fn commands_run_before_and_a_failure_of_theirs_is_one() {
     }
 }
 
+#[needs("docker-salt")]
 #[tokio::test]
-#[ignore = "needs docker-salt"]
 async fn cache_commands_run_before_and_after_staging() {
     let machine = Machine::of("salt").await;
     let mut values = state("web");

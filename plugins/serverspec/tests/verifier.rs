@@ -5,6 +5,7 @@ use banquet_exec::transport;
 use banquet_sdk::{ErrorKind, State, Verifier};
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
 use banquet_serverspec::Serverspec;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 const SPEC: &str = "require 'spec_helper'\n\
@@ -13,20 +14,11 @@ const SPEC: &str = "require 'spec_helper'\n\
 const HELPER: &str = "require 'serverspec'\nset :backend, :exec\n";
 
 fn bench() -> Bench {
-    let found = std::process::Command::new("ruby")
-        .args(["-e", "require 'serverspec'"])
-        .output();
-    let found = match found {
-        Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
-        Err(error) => Err(error.to_string()),
-    };
-    banquet_test_kit::require_with("serverspec", found);
     Bench::new(Serverspec::default(), transport::Exec)
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn it_conforms() {
     let bench = bench();
     let bench = bench
@@ -52,8 +44,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn tests_of_the_suite_are_sent_and_reported_one_by_one() {
     let bench = bench();
     let bench = bench
@@ -83,8 +75,8 @@ async fn tests_of_the_suite_are_sent_and_reported_one_by_one() {
     );
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn a_workstation_is_informed_where_the_instance_is() {
     let bench = bench();
     let bench = bench.file(
@@ -102,8 +94,8 @@ async fn a_workstation_is_informed_where_the_instance_is() {
     );
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn the_workstation_looks_in_the_default_path() {
     let bench = bench();
     let test = "require 'shared_helper'\ndescribe(COLOR) { it('is known') { } }\n";
@@ -121,8 +113,8 @@ async fn the_workstation_looks_in_the_default_path() {
     }
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn a_command_of_ones_own_is_read_too() {
     let bench = bench();
     let bench = bench.file("a_spec.rb", "describe(1) { it('is one') { } }\n");
@@ -142,8 +134,8 @@ async fn a_command_of_ones_own_is_read_too() {
     }
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn a_file_that_cannot_be_loaded_is_a_failed_case() {
     let bench = bench();
     let bench = bench.file(
@@ -159,8 +151,8 @@ async fn a_file_that_cannot_be_loaded_is_a_failed_case() {
     assert!(message.contains("no/such/thing"), "{message}");
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn no_tests_are_no_cases() {
     let bench = bench();
     for remote_exec in [true, false] {
@@ -179,8 +171,8 @@ async fn no_tests_are_no_cases() {
     );
 }
 
+#[needs("serverspec")]
 #[tokio::test]
-#[ignore = "needs serverspec"]
 async fn a_tool_that_is_missing_is_named() {
     let bench = bench();
     let bench = bench.file("test/integration/web/serverspec/a_spec.rb", "");

@@ -7,19 +7,13 @@ use std::sync::Arc;
 use banquet_exec::transport;
 use banquet_sdk::{Context, ErrorKind, Result, State, Target, TestCase, Verifier};
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
+use banquet_test_kit::needs;
 use banquet_testinfra::Testinfra;
 use serde_json::{Value, json};
 
 const TESTS: &str = "test/integration/web/testinfra";
 
 fn bench() -> Bench {
-    let found = std::process::Command::new("pytest").arg("--help").output();
-    let found = match found {
-        Ok(help) if String::from_utf8_lossy(&help.stdout).contains("--ssh-identity-file") => Ok(()),
-        Ok(_) => Err("pytest has no plugin testinfra".to_owned()),
-        Err(error) => Err(error.to_string()),
-    };
-    banquet_test_kit::require_with("testinfra", found);
     Bench::new(Testinfra, transport::Exec)
 }
 
@@ -37,8 +31,8 @@ async fn verify(bench: &Bench, values: Value) -> Result<Vec<TestCase>> {
         .await
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn it_conforms() {
     let bench = bench();
     let bench = bench
@@ -62,8 +56,8 @@ async fn it_conforms() {
     .await;
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn tests_are_cases_on_the_workstation_and_on_the_instance() {
     let bench = bench();
     let bench = bench.file(
@@ -104,8 +98,8 @@ async fn tests_are_cases_on_the_workstation_and_on_the_instance() {
     }
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn modules_name_machines_and_tests_have_their_peers() {
     let bench = bench();
     let bench = bench
@@ -135,8 +129,8 @@ async fn modules_name_machines_and_tests_have_their_peers() {
     assert_eq!(results.len(), 3, "{results:?}");
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn a_machine_that_is_out_of_reach_is_a_config_error_with_a_way_out() {
     let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(host): pass\n");
@@ -149,8 +143,8 @@ async fn a_machine_that_is_out_of_reach_is_a_config_error_with_a_way_out() {
     );
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn a_file_that_python_does_not_understand_is_a_failed_case() {
     let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(:\n");
@@ -162,8 +156,8 @@ async fn a_file_that_python_does_not_understand_is_a_failed_case() {
     );
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn no_tests_are_no_cases() {
     let bench = bench();
     assert_eq!(verify(&bench, json!({})).await.unwrap(), []);
@@ -171,8 +165,8 @@ async fn no_tests_are_no_cases() {
     assert_eq!(verify(&bench, json!({})).await.unwrap(), []);
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn wrong_arguments_are_no_verdict() {
     let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(): pass\n");
@@ -183,8 +177,8 @@ async fn wrong_arguments_are_no_verdict() {
     assert!(error.hints[1].contains("pip install"), "{:?}", error.hints);
 }
 
+#[needs("testinfra")]
 #[tokio::test]
-#[ignore = "needs testinfra"]
 async fn a_tool_that_is_missing_is_named() {
     let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "");

@@ -197,10 +197,9 @@ fn hostile_names_and_output_harm_no_form() {
     assert_eq!(verdict, replay.verdict);
 }
 
+#[banquet_test_kit::needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn junit_is_what_jenkins_takes() {
-    banquet_test_kit::require("xmllint");
     let mut killed = cluster();
     killed.events.truncate(killed.events.len() - 4);
     for sample in [

@@ -20,11 +20,6 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
-    /// Whether `fixtures/kubernetes/cluster install` has run; else what to do.
-    pub fn is_installed() -> Result<(), String> {
-        programs().map(drop)
-    }
-
     /// The running cluster whose kubeconfig is in `BANQUET_KUBERNETES`, or else a new one. A test
     /// that breaks the cluster must call [`Kubernetes::start`] instead.
     pub fn shared(kitchen: &Path) -> Result<Self, String> {

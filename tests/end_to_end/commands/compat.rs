@@ -1,6 +1,6 @@
 //! Commands that Test Kitchen has and that need no machine, and those for projects written for it.
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const FAULTY: &str = "\
 driver:
@@ -384,10 +384,9 @@ fn pipelines_that_go_through_suites_by_hand_are_found() {
     }
 }
 
+#[needs("rake")]
 #[test]
-#[ignore = "needs rake"]
 fn rake_tasks_have_the_names_of_test_kitchens() {
-    require("rake");
     let project = Project::new()
         .file("kitchen.yml", SHOP)
         .file("Rakefile", "");
@@ -451,7 +450,7 @@ fn debug_reaches_plugins_and_the_environment_sets_levels_and_logs() {
         );
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_new_cluster_passes_at_once() {
     let project = Project::new();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_test_kit::{Project, ignore_without, require};
+use banquet_test_kit::{Project, needs};
 
 const EXPECTED_SYSTEM_CALLS: u64 = 2_500;
 const EXPECTED_ALLOCATIONS: u64 = 74_500;
@@ -97,15 +97,18 @@ fn assert_count(what: &str, expected: u64, count: fn() -> u64) {
     );
 }
 
-#[test]
-#[ignore = "needs strace"]
-fn system_calls_have_not_grown() {
-    require("strace");
-    assert_count("system calls", EXPECTED_SYSTEM_CALLS, count_system_calls);
-}
-
-#[ignore_without("memusage")]
+#[needs("memusage")]
 #[test]
 fn allocations_have_not_grown() {
     assert_count("allocations", EXPECTED_ALLOCATIONS, count_allocations);
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("strace")]
+    #[test]
+    fn system_calls_have_not_grown() {
+        assert_count("system calls", EXPECTED_SYSTEM_CALLS, count_system_calls);
+    }
 }

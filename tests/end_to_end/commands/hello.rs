@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn the_first_command_passes_on_the_embedded_driver() {
     let project = Project::copy_of("fixtures/hello-db");
@@ -41,7 +41,7 @@ fn doctor_says_which_instances_it_leaves_out() {
     all.prints("verifier of 2 instances.").prints_no("--all");
 }
 
-#[ignore_without("sandbox", "user-sandbox")]
+#[needs("sandbox", "user-sandbox")]
 #[test]
 fn the_first_command_passes_for_an_ordinary_user() {
     let project = Project::copy_of("fixtures/hello-db").as_ordinary_user();
@@ -56,10 +56,9 @@ fn the_first_command_passes_for_an_ordinary_user() {
     );
 }
 
+#[needs("docker-redis")]
 #[test]
-#[ignore = "needs docker-redis"]
 fn the_same_passes_on_docker_with_redis() {
-    require("docker-redis");
     let project = Project::copy_of("fixtures/hello-redis");
     let beside = Project::copy_of("fixtures/hello-db");
     let text = project.read("kitchen.yml");
@@ -73,10 +72,9 @@ fn the_same_passes_on_docker_with_redis() {
         .prints("hello world from web1");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn members_live_from_one_command_to_the_next() {
-    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     project.kitchen("create").succeeds();
     assert!(
@@ -97,10 +95,9 @@ fn members_live_from_one_command_to_the_next() {
     assert!(left_behind(project.path()).is_empty());
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn copies_of_one_job_do_not_touch_each_other() {
-    require("sandbox");
     let jobs: Vec<Project> = (0..3)
         .map(|_| Project::copy_of("fixtures/hello-db"))
         .collect();

@@ -2,7 +2,7 @@
 //! named, and a message says what is wrong in words of this field.
 #![cfg(unix)]
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 /// Lines that build servers obey.
 const HOSTILE: &str = r###"echo '::error file=x::boo'
@@ -49,7 +49,7 @@ fn commands(text: &str) -> Vec<&str> {
     lines.filter(obeyed).collect()
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_name_with_a_blank_is_one_name_in_the_hosts_file() {
     let config = "driver: sandbox\nplatforms: [{name: host}]\nsuites: [{name: a b}, {name: web}]\n\
@@ -188,8 +188,8 @@ fn list_shows_the_transport_that_reaches_the_machine() {
     );
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn diagnose_shows_every_setting_with_its_default_for_every_plugin() {
     let project = Project::new().env("KITCHEN_TOKEN", "secret123").file(
         "kitchen.yml",
@@ -429,7 +429,7 @@ fn a_reader_that_goes_away_changes_no_exit_code_and_breaks_nothing() {
     }
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn what_is_not_unicode_is_shown_and_harms_nothing() {
     let project =

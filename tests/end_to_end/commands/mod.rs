@@ -5,12 +5,9 @@ pub(crate) mod compat;
 #[cfg(target_os = "linux")]
 mod cost;
 pub(crate) mod debug;
-mod doc_links;
-pub(crate) mod docs;
 pub(crate) mod handover;
 pub(crate) mod hello;
 pub(crate) mod messages;
-mod readme;
 pub(crate) mod reuse;
 pub(crate) mod shells;
 pub(crate) mod snapshots;

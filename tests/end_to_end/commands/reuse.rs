@@ -4,7 +4,7 @@
 use rand::seq::SliceRandom;
 
 use crate::commands::snapshots::DOCKER;
-use crate::support::{Project, ask_docker, ignore_without, require};
+use crate::support::{Project, ask_docker, needs};
 
 /// Each step adds a line to `/log`, so the last one sees whether any was lost or done twice.
 const CHAIN: &str = r#"
@@ -105,18 +105,15 @@ fn each_change_runs_the_right_steps(mut project: Project) -> Project {
     project
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn each_change_runs_the_right_steps_on_sandboxes() {
-    require("sandbox");
     each_change_runs_the_right_steps(chain("sandbox"));
 }
 
+#[needs("docker", "docker-redis")]
 #[test]
-#[ignore = "needs docker, docker-redis"]
 fn each_change_runs_the_right_steps_on_docker() {
-    require("docker");
-    require("docker-redis");
     let image = format!("banquet/reuse:{}", banquet_sdk_testing::unique());
     ask_docker(&["tag", "banquet/busybox:1", &image]);
     let project =
@@ -127,10 +124,9 @@ fn each_change_runs_the_right_steps_on_docker() {
     planned.prints("create: runs because the image of a changed");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn plan_and_reports_say_what_is_reused_and_why_not() {
-    require("sandbox");
     let project = chain("sandbox");
     project
         .kitchen("plan --reuse")
@@ -173,10 +169,9 @@ fn single(top: &str, steps: &str) -> Project {
         .file("input", "")
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn what_cannot_be_known_to_be_valid_runs_again() {
-    require("sandbox");
     for (top, second, first) in [
         ("", "converge a", 4),
         ("", "{step: converge a, reuse: false}", 2),
@@ -236,10 +231,9 @@ fn without_snapshots_only_untouched_living_machines_are_reused() {
         .prints("the clock was set back");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
-    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     assert_eq!([first_run(&project, ""), first_run(&project, "")], [1, 6]);
     project.write(
@@ -256,8 +250,8 @@ fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
         .prints_no("is reused");
 }
 
+#[needs("docker", "sandbox")]
 #[test]
-#[ignore = "needs docker, sandbox"]
 fn start_does_not_hide_a_service_that_the_converge_forgot() {
     let config = "driver: DRIVER\nprovisioner: {name: shell}\nplatforms: [{name: p}]\n\
         verifier: {name: shell, remote_exec: true, command: test -e /pid}\n\
@@ -265,8 +259,7 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
     // It returns when its process has its name.
     let install = "echo 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid; \
         until grep -q tail /proc/$!/comm; do :; done' >/start\n";
-    for (need, driver) in [("sandbox", "sandbox"), ("docker", DOCKER)] {
-        require(need);
+    for driver in ["sandbox", DOCKER] {
         let project = Project::new()
             .file("kitchen.yml", &config.replace("DRIVER", driver))
             .file("bootstrap.sh", install);
@@ -288,11 +281,9 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
     }
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
-    require("sandbox");
-    require("nftables");
     // It returns when its process has its name.
     let daemon = "tail -f /dev/null >/dev/null 2>&1 & until grep -q tail /proc/$!/comm; do :; done";
     for (converge, is_there, warning) in [
@@ -333,7 +324,7 @@ fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn an_instance_outside_of_clusters_is_reused_as_the_file_says() {
     let config = "reuse: true\ndriver: sandbox\nprovisioner: {name: shell, command: touch /made}\n\
@@ -375,7 +366,7 @@ fn failed_runs_only_the_verify_that_failed() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_build_runs_again_when_its_old_source_comes_back() {
     let config = "driver: sandbox\nplatforms: [{name: p}]\nsuites: [{name: a}]\n\

@@ -1,6 +1,6 @@
 //! What shells, editors and build servers ask of the command.
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const CLUSTERS: &str = "\
 driver: {name: dummy}
@@ -215,7 +215,7 @@ fn a_program_reads_a_run_as_lines_of_json() {
     verbose.prints("D      late_gossip of");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn an_editor_is_informed_of_the_keys_of_plugins() {
     let schema = Project::new().kitchen("schema").succeeds().out;

@@ -1,7 +1,7 @@
 //! Snapshots, and `start` and `ready` of a suite.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, ignore_without, project_id, require};
+use crate::support::{Project, ask_docker, needs, project_id};
 
 pub const DOCKER: &str = "{name: docker, image: 'banquet/busybox:1', pull: never}";
 
@@ -69,51 +69,25 @@ fn disks_come_back(project: &Project, other: &Project) {
     other.kitchen("snapshot list --json").prints("[]");
 }
 
+#[needs("time", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox, user-sandbox"]
 fn sandboxes_come_back_also_in_another_project() {
-    require("sandbox");
-    require("user-sandbox");
     let new = || pair("sandbox", "", "");
     disks_come_back(&new(), &new());
     disks_come_back(&new().as_ordinary_user(), &new().as_ordinary_user());
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn containers_come_back_also_in_another_project() {
-    require("docker");
     let project = pair(DOCKER, "", "");
     disks_come_back(&project, &pair(DOCKER, "", ""));
     assert_eq!(images(&project), [""; 0]);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
-fn a_second_restore_keeps_the_network_and_the_addresses() {
-    require("docker");
-    let project = pair(DOCKER, "", "{step: exec a, command: 'true'}");
-    let label = format!("label=org.banquet.project={}", project_id(project.path()));
-    let networks = || ask_docker(&["network", "ls", "-q", "--filter", &label]);
-    let addresses = || {
-        let look = "exec -c 'hostname -i; cat /etc/kitchen/peers.json; grep -A3 BEGIN /etc/hosts'";
-        project.kitchen(look).succeeds().prints("b b-p").out
-    };
-    for command in ["converge", "snapshot create one", "restore one"] {
-        project.kitchen(command).succeeds();
-    }
-    let (network, before) = (networks(), addresses());
-    assert_eq!(network.lines().count(), 1);
-    project.kitchen("restore one").succeeds();
-    assert_eq!((networks(), addresses()), (network, before));
-    project.kitchen("destroy").succeeds();
-    assert_eq!(networks().trim(), "");
-}
-
-#[test]
-#[ignore = "needs docker"]
 fn a_lost_image_leaves_the_machines_alone_and_gc_finds_images_without_a_snapshot() {
-    require("docker");
     let project = pair(DOCKER, "", "snapshot one");
     project.kitchen("test -d never").succeeds();
     ask_docker(&["rmi", &images(&project)[0]]);
@@ -127,10 +101,9 @@ fn a_lost_image_leaves_the_machines_alone_and_gc_finds_images_without_a_snapshot
     assert_eq!(images(&project), [""; 0]);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_volume_is_refused_and_the_members_go_on() {
-    require("docker");
     let project = pair(DOCKER, "driver: {volume: /data}", "snapshot one");
     project
         .kitchen("test")
@@ -140,10 +113,9 @@ fn a_volume_is_refused_and_the_members_go_on() {
     assert_eq!(images(&project), [""; 0]);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn start_runs_once_after_each_later_power_on_and_ready_is_awaited() {
-    require("sandbox");
     let keys = "start: ['echo >>/starts', '(sleep 0.2; touch /run/up) &'], ready: {file: /run/up}";
     let count =
         |n| format!("{{step: exec a, command: 'test -e /run/up && test $(wc -l </starts) = {n}'}}");
@@ -191,7 +163,7 @@ fn what_cannot_work_is_refused_before_anything_runs() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_snapshot_that_does_not_fit_any_more_is_refused() {
     let project = pair("sandbox", "", "snapshot one");
@@ -223,7 +195,7 @@ fn a_snapshot_that_does_not_fit_any_more_is_refused() {
     project.kitchen("snapshot load kitchen.yml").exits(3);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn limits_remove_the_oldest_but_not_under_another_run() {
     let project = pair("sandbox\nsnapshots: {keep: 2}", "", "sleep 600s");
@@ -248,7 +220,7 @@ fn limits_remove_the_oldest_but_not_under_another_run() {
     project.kitchen("snapshot list --json").prints("[]");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn named_snapshots_stay_until_the_user_removes_them() {
     let names = ["fourth", "third", "second", "first"];
@@ -271,7 +243,7 @@ fn named_snapshots_stay_until_the_user_removes_them() {
     project.kitchen("snapshot list --json").prints("[]");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn destroy_waits_for_the_lock_of_snapshots_too() {
     let project = pair("sandbox", "", "snapshot one");
@@ -290,7 +262,7 @@ fn destroy_waits_for_the_lock_of_snapshots_too() {
         .complains("Removed snapshot one");
 }
 
-#[ignore_without("root", "sandbox")]
+#[needs("root", "sandbox")]
 #[test]
 fn a_full_disk_keeps_the_snapshot_from_before() {
     let script = r#"mkdir -p .kitchen/snapshots; mount -t tmpfs -o size=1g none .kitchen/snapshots
@@ -307,4 +279,30 @@ fn a_full_disk_keeps_the_snapshot_from_before() {
         .output()
         .unwrap();
     assert!(ran.status.success(), "{ran:?}");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn a_second_restore_keeps_the_network_and_the_addresses() {
+        let project = pair(DOCKER, "", "{step: exec a, command: 'true'}");
+        let label = format!("label=org.banquet.project={}", project_id(project.path()));
+        let networks = || ask_docker(&["network", "ls", "-q", "--filter", &label]);
+        let addresses = || {
+            let look =
+                "exec -c 'hostname -i; cat /etc/kitchen/peers.json; grep -A3 BEGIN /etc/hosts'";
+            project.kitchen(look).succeeds().prints("b b-p").out
+        };
+        for command in ["converge", "snapshot create one", "restore one"] {
+            project.kitchen(command).succeeds();
+        }
+        let (network, before) = (networks(), addresses());
+        assert_eq!(network.lines().count(), 1);
+        project.kitchen("restore one").succeeds();
+        assert_eq!((networks(), addresses()), (network, before));
+        project.kitchen("destroy").succeeds();
+        assert_eq!(networks().trim(), "");
+    }
 }

@@ -1,7 +1,7 @@
 //! Commands on a real terminal: the prompt of the console, logging in, ctrl-C under the live view.
 #![cfg(unix)]
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const TWO: &str = "\
 driver: exec
@@ -11,7 +11,7 @@ platforms: [{name: a}]
 suites: [{name: db}, {name: web}]
 ";
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn the_console_edits_completes_and_remembers_lines() {
     let project = Project::new().file("kitchen.yml", TWO);
@@ -48,7 +48,7 @@ fn the_console_edits_completes_and_remembers_lines() {
     assert_eq!(again.code, Some(0), "{}", again.transcript());
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn login_gives_the_terminal_to_the_shell_and_its_exit_code_back() {
     let project = Project::new().file("kitchen.yml", TWO);
@@ -71,7 +71,7 @@ fn login_gives_the_terminal_to_the_shell_and_its_exit_code_back() {
     assert_eq!(ended.code, Some(7), "{}", ended.transcript());
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn ctrl_c_leaves_no_line_of_the_live_view_behind() {
     let project = Project::new().file(
@@ -125,10 +125,9 @@ fn moment(out: &str, columns: u16, texts: &[&str]) -> Option<Vec<String>> {
     })
 }
 
+#[needs("time", "terminal")]
 #[test]
-#[ignore = "slow, needs terminal"]
 fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
-    require("terminal");
     for (columns, figures, member) in [
         (100, " sent, 0 lost, ", "  database  converging  "),
         (40, "  0/", "  database  converging  "),
@@ -159,7 +158,7 @@ fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
     }
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn terminals_that_can_only_print_and_pipes_get_no_sequences() {
     let project = || Project::new().file("kitchen.yml", TWO);
@@ -204,16 +203,18 @@ fn log_in(driver: &str) {
     project.kitchen("destroy").succeeds();
 }
 
-#[test]
-#[ignore = "needs docker, terminal"]
-fn login_opens_a_shell_on_a_container() {
-    require("terminal");
-    require("docker");
-    log_in("{name: docker, image: 'banquet/busybox:1', pull: never}");
-}
-
-#[ignore_without("terminal", "sandbox")]
+#[needs("terminal", "sandbox")]
 #[test]
 fn login_opens_a_shell_on_a_sandbox() {
     log_in("sandbox");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker", "terminal")]
+    #[test]
+    fn login_opens_a_shell_on_a_container() {
+        log_in("{name: docker, image: 'banquet/busybox:1', pull: never}");
+    }
 }

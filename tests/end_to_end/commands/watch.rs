@@ -1,7 +1,7 @@
 //! `kitchen watch` tests again after a change, and only what the change concerns.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const PASSED: &str = "Watch: passed";
 const FAILED: &str = "Watch: failed";
@@ -14,10 +14,9 @@ fn project() -> Project {
         .file("checks/a", "true")
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
-    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     let append = |path, text| project.write(path, &(project.read(path) + text));
     let ran = project
@@ -39,10 +38,9 @@ fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
     ]);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
-    require("sandbox");
     for arguments in ["watch", "watch --poll"] {
         let project = project();
         let config = project.read("kitchen.yml");
@@ -63,10 +61,9 @@ fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn a_change_cancels_what_it_has_made_pointless() {
-    require("sandbox");
     for file in ["bootstrap.sh", "checks/a"] {
         let project = project().file(file, "echo under way; sleep 600");
         project
@@ -80,7 +77,7 @@ fn a_change_cancels_what_it_has_made_pointless() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_test_that_writes_its_own_input_gets_a_verdict() {
     let project = project().file(
@@ -96,11 +93,9 @@ fn a_test_that_writes_its_own_input_gets_a_verdict() {
         .succeeds();
 }
 
+#[needs("time", "sandbox", "terminal")]
 #[test]
-#[ignore = "slow, needs sandbox, terminal"]
 fn keys_test_again_and_open_a_shell() {
-    require("sandbox");
-    require("terminal");
     let project = project().file("checks/a", "false");
     let mut running = project.terminal("watch").until(FAILED);
     for key in ["\n", "a", "f"] {

@@ -1,7 +1,7 @@
 //! `recreate` with an image that declares a `VOLUME`.
 
 use super::{assert_nothing_is_left, multisuite, with_keys};
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 
 const STEPS: &str =
     "{step: exec db, command: 'echo socks >/data/orders; grep /data /proc/self/mountinfo'}
@@ -27,19 +27,16 @@ fn assert_named_and_dropped(project: &Project) {
     assert_nothing_is_left(project);
 }
 
+#[needs("compose", "service-redis")]
 #[test]
-#[ignore = "needs compose, service-redis"]
 fn data_of_a_service_is_named_and_can_be_dropped() {
-    require("compose");
-    require("service-redis");
     let services = "services: {db: {image: 'banquet/service-redis:1', dns: 127.0.0.1}}";
     assert_named_and_dropped(&with_keys("", services, STEPS));
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn data_of_a_container_is_named_and_can_be_dropped() {
-    require("compose");
     let head = "driver: {name: docker, image: 'banquet/busybox:1', pull: never, volume: /data}
 platforms: [{name: busybox}]
 suites: [{name: db}]";
@@ -48,10 +45,9 @@ suites: [{name: db}]";
     );
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn named_volume_inside_of_an_empty_anonymous_one_stays() {
-    require("compose");
     let services =
         "services: {db: {<<: *idle, volumes: [/data, 'store:/data/store']}}\nvolumes: {store: }";
     let steps = "{step: exec db, command: touch /data/store/orders}
@@ -63,10 +59,9 @@ fn named_volume_inside_of_an_empty_anonymous_one_stays() {
         .prints_no("anonymous volume");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn command_of_compose_keeps_them_unless_it_renews_them() {
-    require("compose");
     let steps = "{step: exec db, command: touch /data/orders}
         {step: run, command: docker compose up -d --force-recreate db}
         {step: exec db, command: test -e /data/orders}

@@ -1,7 +1,7 @@
 //! Each mistake names its file or service, and leaves nothing.
 
 use super::{assert_nothing_is_left, project, with_keys, with_steps};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn assert_fails(project: &Project, code: i32, texts: &[&str]) {
     let transcript = project.kitchen("test").exits(code).transcript();
@@ -14,10 +14,9 @@ fn assert_fails(project: &Project, code: i32, texts: &[&str]) {
     assert_nothing_is_left(project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn files_that_compose_refuses() {
-    require("compose");
     for (services, cause) in [
         ("{a: {<<: *idle, env_file: missing.env}}", "missing.env"),
         ("{a: {image: '${BANQUET_UNSET:?set it}'}}", "BANQUET_UNSET"),
@@ -34,10 +33,9 @@ fn files_that_compose_refuses() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn step_that_names_no_service() {
-    require("compose");
     assert_fails(
         &with_steps("services: {web: *idle}", "kill wbe"),
         3,
@@ -45,10 +43,9 @@ fn step_that_names_no_service() {
     );
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn failing_build() {
-    require("compose");
     let project = project("services: {app: *idle, web: {build: .}}", "").file(
         "Dockerfile",
         "FROM banquet/busybox:1\nRUN echo no compiler; exit 3\n",
@@ -56,10 +53,9 @@ fn failing_build() {
     assert_fails(&project, 20, &["build the service web", "no compiler"]);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_never_becomes_healthy() {
-    require("compose");
     let services = |check: &str| {
         format!(
             "services:
@@ -93,10 +89,9 @@ volumes: {{data: }}"
     );
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn missing_source_of_a_bind_mount() {
-    require("compose");
     let mount = "{type: bind, source: ./missing, target: /m, bind: {create_host_path: false}}";
     let project = project(
         &format!("services: {{app: *idle, web: {{<<: *idle, volumes: [{mount}]}}}}"),
@@ -124,10 +119,9 @@ fn missing_or_old_compose() {
     assert!(!project.has(".kitchen/clusters"));
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn cluster_is_destroyed_although_its_file_is_broken() {
-    require("compose");
     let project = project(
         "services: {db: {<<: *idle, volumes: ['data:/d']}}\nvolumes: {data: }",
         "",
@@ -138,10 +132,9 @@ fn cluster_is_destroyed_although_its_file_is_broken() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn host_port_of_a_service_is_refused_with_ports_none() {
-    require("compose");
     let services = "services: {web: {<<: *idle, ports: ['18099:80']}}";
     for step in [
         "{step: run, command: 'echo http://localhost:18099/'}",

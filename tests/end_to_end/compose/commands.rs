@@ -3,7 +3,7 @@
 use banquet_test_kit::compose_command;
 
 use super::{assert_nothing_is_left, compose, start_own, with_keys};
-use crate::support::require;
+use crate::support::needs;
 
 const SCRIPT: &str = r#"set -ex
 $COMPOSE up -d
@@ -26,11 +26,9 @@ $COMPOSE -f other.yaml down -v 2>&1 | grep 'the test did not make'
 $COMPOSE down -v
 "#;
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn act_on_the_copy_and_never_on_the_users_project() {
-    require("compose");
-
     let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], environment: [VERSION], volumes: ['data:/data']}}\nvolumes: {data: }";
     let steps = "{step: run, command: sh test.sh}
     {step: exec web-2, command: ls /seeded}
@@ -66,11 +64,9 @@ unset COMPOSE_PROJECT_NAME DOCKER_HOST KITCHEN_CLUSTER KITCHEN_PROGRAM KITCHEN_S
 PATH=$SECURE_PATH exec env "$@"
 "#;
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn sudo_does_not_lead_to_the_users_project() {
-    require("compose");
-
     let script = "set -ex
 sudo $COMPOSE exec -T db touch /data/seeded
 sudo VERSION=2 $COMPOSE up -d db 2>&1 | grep 'change the service db'
@@ -102,11 +98,9 @@ sudo sh reset.sh
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn wait_takes_the_exit_code_of_a_service() {
-    require("compose");
-
     for (script, expected, result) in [
         ("sleep 3; exit 3", 0, 10),
         ("exit 3", 0, 10),
@@ -128,10 +122,9 @@ fn wait_takes_the_exit_code_of_a_service() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn timeout_of_a_command_replaces_that_of_the_service() {
-    require("compose");
     let services = r#"services:
   db: {<<: *base, stop_grace_period: 1m, command: [sh, -c, 'trap "sleep 2; echo clean >>/log; exit" TERM; sleep 3600 & wait']}"#;
     let steps = "{step: run, command: $COMPOSE restart -t 0 db}

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::compose;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// Copies the generated file when the kitchen asks for a build or a start, and fails in their place.
 const INTERCEPT: &str = r#"#!/bin/sh
@@ -121,19 +121,17 @@ pub(super) fn check(text: &str) -> bool {
     true
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn every_file_that_compose_accepts_is_accepted() {
-    require("compose");
     let own = banquet_test_kit::repository().join("fixtures/compose/compose.yaml");
     assert!(check(&std::fs::read_to_string(own).unwrap()));
 }
 
+#[needs("compose-corpus", "compose")]
 #[test]
-#[ignore = "needs compose-corpus, compose"]
 fn every_public_file_that_compose_accepts_is_accepted() {
     let folder = banquet_test_kit::corpus("compose-corpus");
-    require("compose");
     for entry in std::fs::read_dir(folder).unwrap() {
         let file = entry.unwrap().path();
         if file.extension().is_some_and(|it| it == "yml") {

@@ -1,7 +1,7 @@
 //! `kill` with a `process` that is the main process of a service.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const SERVICES: &str = "
 x-web: &web
@@ -34,21 +34,18 @@ fn assert_policy_reacts(project: &Project) {
     assert_nothing_is_left(project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn policy_restarts_process_1_and_the_child_of_an_init() {
-    require("compose");
     for keys in ["restart: always", "restart: 'on-failure:5', init: true"] {
         assert_policy_reacts(&with_web(keys, UNDER_PARTITION));
     }
 }
 
 /// The kitchen may not signal the process of another user itself.
+#[needs("compose", "root")]
 #[test]
-#[ignore = "needs compose, root"]
 fn helper_crashes_the_main_process() {
-    require("compose");
-    require("root");
     let steps = "{step: kill web, process: sleep}\nwait web";
     let services = "services: {web: {<<: *idle, user: '1234', cap_drop: [ALL], restart: always}}";
     let project = without_route(with_steps(services, steps), "");
@@ -59,10 +56,9 @@ fn helper_crashes_the_main_process() {
     ));
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn wrapper_ends_with_its_child() {
-    require("compose");
     let keys = "restart: on-failure, command: \"sh -c 'sleep 999 & httpd -f; exit 7'\"";
     let project = with_web(keys, "{step: kill web, process: httpd}\nwait web");
     project
@@ -72,10 +68,9 @@ fn wrapper_ends_with_its_child() {
         .prints(RESTARTED);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_without_a_policy_is_down_until_the_fault_ends() {
-    require("compose");
     let steps = "
         {step: kill web, process: true}
         {step: exec client, command: ping -c1 -W1 web, expect_failure: {exit_code: 1}}
@@ -101,10 +96,9 @@ fn service_without_a_policy_is_down_until_the_fault_ends() {
         .succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_cannot_recover_fails_the_next_check() {
-    require("compose");
     let keys = "restart: always, command: \"sh -c 'mkdir /lock && exec httpd -f'\"";
     let project = with_web(
         keys,
@@ -117,10 +111,9 @@ fn service_that_cannot_recover_fails_the_next_check() {
         .complains("wait web");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn policy_hides_no_exit_after_the_recovery() {
-    require("compose");
     let steps = "
             {step: kill web, process: httpd}
             wait web
@@ -133,10 +126,9 @@ fn policy_hides_no_exit_after_the_recovery() {
         .prints("web exited with code 143");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn policy_restarts_a_service_that_starts_before_its_dependency() {
-    require("compose");
     let steps = "
             kill all
             {step: start web, wait: false}
@@ -149,10 +141,9 @@ fn policy_restarts_a_service_that_starts_before_its_dependency() {
         .prints_no("member-down");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn partition_holds_for_the_first_packets_at_a_new_address() {
-    require("compose");
     let keys = "depends_on: [client], command: \"sh -c 'ping -c1 -W1 client; echo $$? >/result; exec httpd -f'\"";
     let round = |sides| {
         format!(
@@ -170,10 +161,9 @@ fn partition_holds_for_the_first_packets_at_a_new_address() {
         .prints_no("first packets");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn network_faults_can_change_while_a_service_keeps_restarting() {
-    require("compose");
     let keys = "restart: always, volumes: ['./flags:/flags'], command: \"sh -c '[ ! -e /flags/exit ] && exec httpd -f'\"";
     let steps = "
             {step: exec web, command: touch /flags/exit}

@@ -1,7 +1,7 @@
 //! The daily loop: edits reach the copy of a living cluster, and its data stays.
 
 use super::{assert_nothing_is_left, with_keys};
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 /// `app` reads its code once, when it starts.
 const SERVICES: &str = "
@@ -27,11 +27,9 @@ fn read(project: &Project, member: &str, command: &str) -> String {
     rest.split('.').next().unwrap().into()
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn converge_brings_edits_and_keeps_the_data() {
-    require("compose");
-
     for project in [
         project("converge app db"),
         without_route(project("wait all"), ""),
@@ -64,25 +62,9 @@ fn converge_brings_edits_and_keeps_the_data() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn verify_sees_an_edit_without_a_converge() {
-    require("compose");
-
-    let project = project("verify app");
-    let suite = "suites: [{name: app, verifier: {name: shell, remote_exec: true, command: grep 1 /app/code}}]";
-    project.write("kitchen.yml", &(project.read("kitchen.yml") + suite));
-    project.kitchen("converge").succeeds();
-    project.kitchen("verify").succeeds();
-    project.write("app/code", "2\n");
-    project.kitchen("verify").exits(10).prints("./app/code");
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn living_cluster_keeps_its_shared_mounts() {
-    require("compose");
-
     let project = project("converge app db\n{step: exec db, command: echo test >>/data/rows}");
     super::set_keys(&project, "mounts: shared");
     project.kitchen("converge").succeeds();
@@ -97,4 +79,20 @@ fn living_cluster_keeps_its_shared_mounts() {
         .succeeds()
         .prints_no("the cluster shares");
     assert_eq!(project.read("data/rows"), "1\nshared\n");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn verify_sees_an_edit_without_a_converge() {
+        let project = project("verify app");
+        let suite = "suites: [{name: app, verifier: {name: shell, remote_exec: true, command: grep 1 /app/code}}]";
+        project.write("kitchen.yml", &(project.read("kitchen.yml") + suite));
+        project.kitchen("converge").succeeds();
+        project.kitchen("verify").succeeds();
+        project.write("app/code", "2\n");
+        project.kitchen("verify").exits(10).prints("./app/code");
+    }
 }

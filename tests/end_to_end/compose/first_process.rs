@@ -3,7 +3,7 @@
 use banquet_test_kit::compose_command;
 
 use super::{multisuite, with_steps};
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const POSTGRES: &str =
     "image: 'banquet/service-postgres:1', environment: {POSTGRES_PASSWORD: not-a-secret},
@@ -59,21 +59,17 @@ fn end_everything(keys: &str, further_steps: &str) -> String {
     project.read("app.log")
 }
 
+#[needs("compose", "service-postgres")]
 #[test]
-#[ignore = "needs compose, service-postgres"]
 fn postgres_sees_no_crash() {
-    require("compose");
-    require("service-postgres");
     let log = end_everything(POSTGRES, NEED_REAPER);
     assert!(log.contains("ready to accept connections"), "{log}");
     assert!(!log.contains("terminating any other"), "{log}");
 }
 
+#[needs("compose", "service-nginx")]
 #[test]
-#[ignore = "needs compose, service-nginx"]
 fn nginx_sees_no_unknown_child() {
-    require("compose");
-    require("service-nginx");
     for log in [
         end_everything(NGINX, NEED_REAPER),
         end_everything(&format!("{NGINX}, {WITHOUT_PERL}"), ""),
@@ -83,17 +79,15 @@ fn nginx_sees_no_unknown_child() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn busybox_without_root_collects_no_zombies() {
-    require("compose");
     end_everything("command: sleep 3600, user: guest", "");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn interrupted_or_killed_kitchen_leaves_no_zombies() {
-    require("compose");
     let project = with_app("command: sleep 3600", NOTHING_IS_LEFT);
     project.kitchen("create").succeeds();
     for signal in ["INT", "KILL"] {
@@ -122,29 +116,23 @@ fn pause_steps(process: &str, query: &str) -> String {
     rounds.join("\n")
 }
 
+#[needs("compose", "service-postgres")]
 #[test]
-#[ignore = "needs compose, service-postgres"]
 fn pause_reaches_postgres() {
-    require("compose");
-    require("service-postgres");
     let project = with_app(POSTGRES, &pause_steps("postgres", "psql -U postgres -l"));
     project.kitchen("test --gate").succeeds();
 }
 
+#[needs("compose", "root", "service-redis")]
 #[test]
-#[ignore = "needs compose, root, service-redis"]
 fn helper_pauses_redis_by_its_command_line() {
-    require("compose");
-    require("root");
-    require("service-redis");
     let project = with_app(REDIS, &pause_steps("redis", "redis-cli ping"));
     without_route(project, "").kitchen("test").succeeds();
 }
 
+#[needs("service-redis")]
 #[test]
-#[ignore = "needs service-redis"]
 fn pause_reaches_the_run_command_of_the_driver_docker() {
-    require("service-redis");
     let config = format!(
         "driver: {{name: docker, {REDIS}, prepare: false, run_command: redis-server}}
 provisioner: dummy
@@ -159,11 +147,9 @@ suites: [{{name: app}}]
         .succeeds();
 }
 
+#[needs("compose", "service-redis")]
 #[test]
-#[ignore = "needs compose, service-redis"]
 fn pause_of_a_killed_run_is_undone() {
-    require("compose");
-    require("service-redis");
     let steps = "{step: wait app, port: 6379}\n{step: pause app, process: redis-server}\nsleep 10m";
     let project = with_app(REDIS, steps);
     project
@@ -177,11 +163,9 @@ fn pause_of_a_killed_run_is_undone() {
         .succeeds();
 }
 
+#[needs("compose", "service-nginx")]
 #[test]
-#[ignore = "needs compose, service-nginx"]
 fn wait_refuses_a_log_that_is_a_link_to_the_output() {
-    require("compose");
-    require("service-nginx");
     let steps =
         "reboot app\n{step: wait app, log: {file: /var/log/nginx/access.log, matches: GET}}";
     with_app(NGINX, steps)

@@ -1,15 +1,9 @@
 //! fixtures/compose.
 
 use super::assert_nothing_is_left;
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const FIXTURE: &str = "fixtures/compose";
-
-fn require_tools() {
-    require("compose");
-    require("service-redis");
-    require("docker-haproxy");
-}
 
 fn assert_passes(project: &Project) {
     project
@@ -19,27 +13,21 @@ fn assert_passes(project: &Project) {
     project.kitchen("gc --yes --all").succeeds();
 }
 
+#[needs("curl", "compose", "service-redis", "docker-haproxy")]
 #[test]
-#[ignore = "needs curl, compose, service-redis, docker-haproxy"]
 fn passes_the_gate() {
-    require_tools();
-    require("curl");
     assert_passes(&Project::copy_of(FIXTURE));
 }
 
+#[needs("curl", "compose", "service-redis", "docker-haproxy", "root")]
 #[test]
-#[ignore = "needs curl, compose, service-redis, docker-haproxy, root"]
 fn passes_the_gate_without_a_route() {
-    require_tools();
-    require("curl");
-    require("root");
     assert_passes(&without_route(Project::copy_of(FIXTURE), ""));
 }
 
+#[needs("compose", "service-redis", "docker-haproxy")]
 #[test]
-#[ignore = "needs compose, service-redis, docker-haproxy"]
 fn fails_without_a_second_replica() {
-    require_tools();
     let project = Project::copy_of(FIXTURE);
     project.write(
         "kitchen.yml",
@@ -52,10 +40,9 @@ fn fails_without_a_second_replica() {
     project.kitchen("gc --yes --all").succeeds();
 }
 
+#[needs("compose", "service-redis", "docker-haproxy")]
 #[test]
-#[ignore = "needs compose, service-redis, docker-haproxy"]
 fn file_from_init_passes_at_once() {
-    require_tools();
     let project = Project::copy_of(FIXTURE);
     std::fs::remove_file(project.path().join("kitchen.yml")).unwrap();
     project

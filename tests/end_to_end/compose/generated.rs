@@ -1,7 +1,7 @@
 //! The test that `init --compose` writes.
 
 use super::{ANCHORS, free_port};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// Its limits are lowered, so that failures come soon.
 fn generate(services: &str) -> Project {
@@ -11,11 +11,9 @@ fn generate(services: &str) -> Project {
     project.file("kitchen.yml", &text)
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn port_that_stays_closed_after_a_kill_fails() {
-    require("compose");
-
     let port = free_port();
     let services = format!(
         "services: {{web: {{<<: *base, command: [sh, -c, 'mkdir /lock && httpd; exec sleep 999'], ports: ['{port}:80']}}}}"
@@ -26,11 +24,9 @@ fn port_that_stays_closed_after_a_kill_fails() {
         .complains("port 80 of web does not answer, although it did before");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn jobs_and_unused_ports_pass_the_gate() {
-    require("compose");
-
     let services = "services:
   web: {<<: *base, command: httpd -f, expose: [80, 9229]}
   seed: {<<: *base, command: 'true'}
@@ -42,11 +38,9 @@ fn jobs_and_unused_ports_pass_the_gate() {
         .prints_no("kill import");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn crash_loop_ends_the_wait() {
-    require("compose");
-
     let services = "services: {db: {<<: *base, restart: always, command: [sh, -c, 'mkdir /lock && exec sleep 999']}}";
     let project = generate(services);
     let text = project.read("kitchen.yml") + "driver: {max_restarts: 3}\n";
@@ -57,10 +51,9 @@ fn crash_loop_ends_the_wait() {
         .complains("db crashes in a loop");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn port_on_loopback_fails_the_gate() {
-    require("compose");
     let services =
         "services: {web: {<<: *base, command: 'httpd -f -p 127.0.0.1:80', expose: [80]}}";
     generate(services)

@@ -5,7 +5,7 @@ use banquet_test_kit::compose_command;
 use super::{
     Cleanup, assert_nothing_is_left, compose, set_keys, start_own, unique_name, with_keys,
 };
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 
 const SERVICES: &str = "
 services: {db: {<<: *idle, volumes: ['store:/store', './data:/data']}}
@@ -43,47 +43,22 @@ pub(super) fn describe_own(project: &Project) -> String {
         ])
 }
 
+/// The file is larger than the buffers of a socket, so the client is still writing when the guard has decided.
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn users_project_cannot_be_changed() {
-    require("compose");
-
+fn refusal_reaches_a_client_that_is_still_sending() {
     let project = with_script(
-        r#"refused $COMPOSE down -v
-refused $COMPOSE exec -T db rm /data/rows
-refused docker kill "$(docker inspect -f '{{.Id}}' $OWN-db-1 | cut -c 1-8)"
-refused docker cp script $OWN-db-1:/store
-refused docker volume rm -f ${OWN}_store
-refused docker network disconnect ${OWN}_default $OWN-db-1
-refused docker run --rm --network ${OWN}_default banquet/busybox:1 true
-refused run -v ${OWN}_store:/store
-refused run --volumes-from $OWN-db-1
-refused run --mount type=bind,src="$PWD",dst=/project
-refused run -v "$PWD/dead.sock:/var/run/docker.sock"
-refused docker volume create -o type=none -o o=bind -o device="$PWD/data"
-refused $COMPOSE -p $OWN-second up -d
-$COMPOSE -p $OWN-second down -v
-docker logs $OWN-db-1
-run -v ${OWN}_store:/store:ro -v "$PWD:/project:ro" -v "$PWD/reports:/reports"
-"#,
+        "head -c 20000000 /dev/zero >large
+for _ in 1 2 3 4 5 6 7 8 9 10; do refused docker cp large $OWN-db-1:/store; done",
     );
     let _own = start_own(&project);
-    let before = describe_own(&project);
-    project
-        .kitchen("test")
-        .succeeds()
-        .prints("`shared: [./data]`");
-    assert_eq!(describe_own(&project), before);
-    assert_eq!(project.read("data/rows"), "mine");
-    assert_nothing_is_left(&project);
+    project.kitchen("test").succeeds();
 }
 
 /// The user's next `up` would keep that container, and a later test could then remove it with its data.
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn test_cannot_start_the_users_project() {
-    require("compose");
-
     let project =
         with_script("refused $COMPOSE up -d\ngrep 'a container of your own project' output");
     project
@@ -97,11 +72,9 @@ fn test_cannot_start_the_users_project() {
     project.kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn test_can_change_what_it_has_made_and_what_is_shared() {
-    require("compose");
-
     let project = with_script(
         r#"docker network create --internal $OWN-net
 docker run -d --name $OWN-tool --network $OWN-net -v $OWN-volume:/v -v /anonymous banquet/busybox:1 sleep 600
@@ -127,11 +100,9 @@ docker restart -t 0 $OWN-tool
 }
 
 /// Each prune has a label of this test, so that a fault of the guard removes nothing else from the machine.
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn prune_removes_only_what_the_test_has_made() {
-    require("compose");
-
     let project = with_script(
         r#"docker create --label $OWN --name $OWN-new banquet/busybox:1 true
 docker network create --internal --label $OWN $OWN-new
@@ -159,12 +130,9 @@ test "$(docker network ls --filter label=$OWN --format '{{.Name}}')" = $OWN-old
     project.kitchen("test").succeeds();
 }
 
+#[needs("compose", "root")]
 #[test]
-#[ignore = "needs compose, root"]
 fn root_cannot_reach_the_engines_own_socket() {
-    require("compose");
-    require("root");
-
     let project = with_script(
         "refused env -i PATH=\"$PATH\" docker -H unix:///var/run/docker.sock rm -f $OWN-db-1",
     );
@@ -172,11 +140,9 @@ fn root_cannot_reach_the_engines_own_socket() {
     project.kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn loss_during_a_command_fails_the_run() {
-    require("compose");
-
     let project = with_script("echo be$(echo gun); until test -e go; do sleep 0.1; done");
     let _own = start_own(&project);
     let running = project.start("test --destroy=always").until("begun");
@@ -189,4 +155,41 @@ fn loss_during_a_command_fails_the_run() {
         .exits(3)
         .complains(&format!("{name}-db-1"))
         .complains(&format!("{name}_store"));
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn users_project_cannot_be_changed() {
+        let project = with_script(
+            r#"refused $COMPOSE down -v
+refused $COMPOSE exec -T db rm /data/rows
+refused docker kill "$(docker inspect -f '{{.Id}}' $OWN-db-1 | cut -c 1-8)"
+refused docker cp script $OWN-db-1:/store
+refused docker volume rm -f ${OWN}_store
+refused docker network disconnect ${OWN}_default $OWN-db-1
+refused docker run --rm --network ${OWN}_default banquet/busybox:1 true
+refused run -v ${OWN}_store:/store
+refused run --volumes-from $OWN-db-1
+refused run --mount type=bind,src="$PWD",dst=/project
+refused run -v "$PWD/dead.sock:/var/run/docker.sock"
+refused docker volume create -o type=none -o o=bind -o device="$PWD/data"
+refused $COMPOSE -p $OWN-second up -d
+$COMPOSE -p $OWN-second down -v
+docker logs $OWN-db-1
+run -v ${OWN}_store:/store:ro -v "$PWD:/project:ro" -v "$PWD/reports:/reports"
+"#,
+        );
+        let _own = start_own(&project);
+        let before = describe_own(&project);
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints("`shared: [./data]`");
+        assert_eq!(describe_own(&project), before);
+        assert_eq!(project.read("data/rows"), "mine");
+        assert_nothing_is_left(&project);
+    }
 }

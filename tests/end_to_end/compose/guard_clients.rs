@@ -2,21 +2,18 @@
 
 use super::guard::{describe_own, with_script};
 use super::{Cleanup, start_own, unique_name};
-use crate::support::{RemoteEngine, ask_docker, require};
+use crate::support::{RemoteEngine, ask_docker, needs};
 
+#[needs("compose", "buildx")]
 #[test]
-#[ignore = "needs compose, buildx"]
 fn buildx_builds_and_keeps_the_selected_builder() {
-    require("compose");
-    require("buildx");
-
     // A container with the name of a builder stands in for BuildKit's image, which needs a registry.
     let project = with_script(
-        r#"docker-buildx inspect | grep "^Name: *$OWN"
+        r#"docker buildx inspect | grep "^Name: *$OWN"
 docker start buildx_buildkit_${OWN}0
 docker exec buildx_buildkit_${OWN}0 true
 refused docker rm -f buildx_buildkit_${OWN}0
-docker-buildx --builder default build --output out .
+docker buildx --builder default build --output out .
 grep mine out/built
 "#,
     );
@@ -26,8 +23,8 @@ grep mine out/built
     let project = project
         .file("Dockerfile", "FROM scratch\nCOPY data/rows /built\n")
         .env("BUILDX_CONFIG", settings.to_str().unwrap());
-    let selecting = std::process::Command::new("docker-buildx")
-        .args(["create", "--use", "--name", &name])
+    let selecting = std::process::Command::new("docker")
+        .args(["buildx", "create", "--use", "--name", &name])
         .env("BUILDX_CONFIG", &settings)
         .status();
     assert!(selecting.unwrap().success());
@@ -74,12 +71,9 @@ const REAPER: &str = r#"FROM banquet/busybox:1
 CMD ["sh", "-c", "echo 'stand-in Started!'; exec nc -l -p 8080 -e sh -c 'read filter; echo ACK; cat'"]
 "#;
 
+#[needs("compose", "testcontainers")]
 #[test]
-#[ignore = "needs compose, testcontainers"]
 fn sdk_for_python_and_testcontainers_work() {
-    require("compose");
-    require("testcontainers");
-
     let project = with_script(
         "docker build -t $RYUK_CONTAINER_IMAGE reaper\ntestcontainers-python clients.py",
     );
@@ -99,13 +93,9 @@ fn sdk_for_python_and_testcontainers_work() {
     assert_eq!(describe_own(&project), before);
 }
 
+#[needs("compose", "remote-engine", "root")]
 #[test]
-#[ignore = "needs compose, remote-engine, root"]
 fn remote_engine_is_guarded() {
-    require("compose");
-    require("root");
-    require("remote-engine");
-
     for engine in [RemoteEngine::tls(), RemoteEngine::ssh()] {
         let script = r#"refused $COMPOSE down -v
 test "$(seq 50000 | docker run --rm -i --network none banquet/busybox:1 wc -l)" = 50000

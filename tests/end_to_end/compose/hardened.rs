@@ -1,10 +1,9 @@
 //! Faults on a service whose root has no capabilities.
 
 use super::with_steps;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn project(keys: &str, steps: &str) -> Project {
-    require("compose");
     let services = format!(
         "services:
   client: *idle
@@ -20,8 +19,8 @@ fn project(keys: &str, steps: &str) -> Project {
     with_steps(&services, steps)
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn processes_are_paused_and_killed_by_their_own_user() {
     let steps = "
         {step: wait web, port: 8080}
@@ -44,10 +43,9 @@ fn processes_are_paused_and_killed_by_their_own_user() {
     }
 }
 
+#[needs("compose", "nftables")]
 #[test]
-#[ignore = "needs compose, nftables"]
 fn other_faults_need_no_capability() {
-    require("nftables");
     let write = "step: exec web, command: 'head -c 100000 /dev/zero >/data/logs/new'";
     let ask = "step: exec client, command: 'timeout 1 wget -qO- web:8080/group'";
     let steps = format!(
@@ -71,10 +69,9 @@ fn other_faults_need_no_capability() {
         .prints_no("fault-ineffective");
 }
 
+#[needs("compose", "docker-stores")]
 #[test]
-#[ignore = "needs compose, docker-stores"]
 fn clock_of_a_read_only_container_needs_another_file() {
-    require("docker-stores");
     let keys = "image: 'banquet/debian-stores:1'
     command: sh -c 'LD_PRELOAD=$$(ls /usr/lib/*/faketime/libfaketime.so.1) exec perl -e \"while (sleep 1) { open F, q(>/data/now); print F time; close F }\"'
     environment: {FAKETIME_NO_CACHE: 1, FILE}";
@@ -95,8 +92,8 @@ fn clock_of_a_read_only_container_needs_another_file() {
         .complains("FAKETIME_TIMESTAMP_FILE=/dev/shm/faketimerc");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn plan_refuses_to_fill_the_disk_of_the_host() {
     let keys = "volumes: ['store:/store']\nvolumes: {store: }";
     for path in ["/var/lib", "/store"] {

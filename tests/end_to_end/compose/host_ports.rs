@@ -1,7 +1,7 @@
 //! Tests that ask `localhost`, also beside the user's project and beside other runs.
 
 use super::{assert_nothing_is_left, free_port, start_own, with_keys};
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const TEST_OF_A_FAULT: &str = "{step: run, command: 'kitchen step main \"kill web\" && ./ask && kitchen step main \"start web\"'}";
 
@@ -21,12 +21,9 @@ fn with_web(keys: &str, port: u16, steps: &str) -> Project {
     .script("ask", &script)
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn port_follows_the_service_and_refuses_while_it_is_dead() {
-    require("compose");
-    require("curl");
-
     let steps = "{step: run, command: './ask && test -n \"$KITCHEN_WEB_PORT_81\"'}
     kill web
     {step: run, command: ./ask, expect_failure: {exit_code: 7}}
@@ -41,36 +38,9 @@ fn port_follows_the_service_and_refuses_while_it_is_dead() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose, curl"]
-fn copies_run_beside_the_users_project_and_each_other() {
-    require("compose");
-    require("curl");
-
-    let port = free_port();
-    let steps = "{step: run, command: 'echo be$(echo gun); until test -e go; do sleep 0.1; done; ./ask | grep -x $NAME'}";
-    let [first, second] =
-        ["first", "second"].map(|name| with_web("", port, steps).env("NAME", name));
-    for has_own_project in [false, true] {
-        let _own = has_own_project.then(|| start_own(&first));
-        let running = [&first, &second].map(|project| project.start("test").until("begun"));
-        for project in [&first, &second] {
-            project.write("go", "");
-        }
-        for run in running {
-            run.wait().succeeds();
-        }
-        for project in [&first, &second] {
-            std::fs::remove_file(project.path().join("go")).unwrap();
-        }
-    }
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn container_of_a_command_cannot_have_a_port_of_the_copy() {
-    require("compose");
-
     let port = free_port();
     let steps =
         "{step: run, command: 'docker run --rm -p $ADDRESS:HOST_PORT:80 banquet/busybox:1 true'}";
@@ -82,11 +52,9 @@ fn container_of_a_command_cannot_have_a_port_of_the_copy() {
     project("ports: none").kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn cluster_without_local_commands_needs_no_host_port() {
-    require("compose");
-
     let taken = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();
     let services = format!("services: {{dns: {{<<: *idle, ports: ['127.0.0.1:{port}:53/udp']}}}}");
@@ -99,12 +67,9 @@ fn cluster_without_local_commands_needs_no_host_port() {
         .complains("`ports: none`");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn without_a_redirection_another_program_is_named_and_another_run_is_waited_for() {
-    require("compose");
-    require("curl");
-
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let first = with_web(
@@ -136,12 +101,9 @@ fn without_a_redirection_another_program_is_named_and_another_run_is_waited_for(
     waiting.wait().succeeds();
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn command_that_escapes_the_redirection_does_not_pass() {
-    require("compose");
-    require("curl");
-
     let port = free_port();
     let steps = "{step: run, command: './ask; echo be$(echo gun); until test -e answer; do sleep 0.1; done'}";
     let project = with_web("", port, steps);
@@ -166,12 +128,9 @@ fn command_that_escapes_the_redirection_does_not_pass() {
         .prints("uses the ports of the host");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn without_host_ports_a_test_that_asks_the_users_project_is_a_weak_pass() {
-    require("compose");
-    require("curl");
-
     let port = free_port();
     let project = with_web("ports: none", port, TEST_OF_A_FAULT);
     let _own = start_own(&project);
@@ -184,11 +143,9 @@ fn without_host_ports_a_test_that_asks_the_users_project_is_a_weak_pass() {
         .succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn test_that_asks_nobody_is_a_weak_pass() {
-    require("compose");
-
     let project =
         with_web("ports: none", free_port(), TEST_OF_A_FAULT).script("ask", "#!/bin/sh\n");
     project
@@ -197,14 +154,37 @@ fn test_that_asks_nobody_is_a_weak_pass() {
         .prints("sent nothing to the cluster");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn engine_publishes_a_port_that_needs_privileges() {
-    require("compose");
-    require("curl");
-
     let project = with_web("", 981, "reboot web\n{step: run, command: ./ask}");
     let project = project.behind(["unshare", "--map-root-user"]);
     project.kitchen("test --destroy=never").succeeds();
     project.kitchen("test").succeeds();
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose", "curl")]
+    #[test]
+    fn copies_run_beside_the_users_project_and_each_other() {
+        let port = free_port();
+        let steps = "{step: run, command: 'echo be$(echo gun); until test -e go; do sleep 0.1; done; ./ask | grep -x $NAME'}";
+        let [first, second] =
+            ["first", "second"].map(|name| with_web("", port, steps).env("NAME", name));
+        for has_own_project in [false, true] {
+            let _own = has_own_project.then(|| start_own(&first));
+            let running = [&first, &second].map(|project| project.start("test").until("begun"));
+            for project in [&first, &second] {
+                project.write("go", "");
+            }
+            for run in running {
+                run.wait().succeeds();
+            }
+            for project in [&first, &second] {
+                std::fs::remove_file(project.path().join("go")).unwrap();
+            }
+        }
+    }
 }

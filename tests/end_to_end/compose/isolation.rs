@@ -1,7 +1,7 @@
 //! Copies of a project interfere neither with each other nor with the user's own.
 
 use super::{Cleanup, assert_nothing_is_left, compose, project, unique_name, with_steps};
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 
 /// Everything in it has a fixed name or port. `name` keeps tests apart.
 fn fixed_names(name: &str, port: u16) -> String {
@@ -19,11 +19,9 @@ networks: {{default: {{name: {name}-net}}}}"
     )
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn ten_copies_run_at_the_same_time() {
-    require("compose");
-    require("curl");
     let copy = |number| {
         let steps = format!(
             "{{step: exec web, command: 'test ! -e /data/id && echo copy-{number}. >/data/id'}}
@@ -49,10 +47,9 @@ fn ten_copies_run_at_the_same_time() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn running_project_of_the_user_is_not_touched() {
-    require("compose");
     let steps = "{step: exec web, command: 'test ! -e /data/mine'}\nreboot web\n\
                  {step: converge web, environment: {A: b}}";
     let project = with_steps("", steps);
@@ -84,38 +81,9 @@ fn running_project_of_the_user_is_not_touched() {
     compose(&project, &["exec", "-T", "web", "test", "-e", "/data/mine"]).unwrap();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn external_volume_stays_and_own_ones_go() {
-    require("compose");
-    let project = with_steps("", "{step: exec db, command: touch /kept/file}");
-    let name = unique_name(&project);
-    let services = format!(
-        "services: {{db: {{<<: *idle, volumes: ['kept:/kept', 'own:/own']}}}}
-volumes: {{own: , kept: {{external: true, name: {name}}}}}"
-    );
-    project.write("compose.yaml", &(project.read("compose.yaml") + &services));
-    project.kitchen("test").exits(3).prints(&name);
-    ask_docker(&["volume", "create", &name]);
-    let _remove = Cleanup(|| drop(ask_docker(&["volume", "rm", &name])));
-    project.kitchen("test --destroy=never").succeeds();
-    project.kitchen("gc").succeeds().prints_no("Left behind");
-    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
-    project
-        .kitchen("gc --yes")
-        .succeeds()
-        .prints("Removed volume");
-    assert_nothing_is_left(&project);
-    assert_eq!(
-        ask_docker(&["volume", "ls", "-q", "-f", &format!("name={name}")]).trim(),
-        name
-    );
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn second_user_of_a_fixed_subnet_fails_clearly() {
-    require("compose");
     let services = "services: {db: {<<: *idle, networks: {lan: {ipv4_address: 198.18.77.10}}}}
 networks: {lan: {ipam: {config: [{subnet: 198.18.77.0/24}]}}}";
     let (first, second) = (project(services, ""), project(services, ""));
@@ -129,4 +97,35 @@ networks: {lan: {ipam: {config: [{subnet: 198.18.77.0/24}]}}}";
         .kitchen("exec default-db -c 'ip address'")
         .succeeds()
         .prints("198.18.77.10");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn external_volume_stays_and_own_ones_go() {
+        let project = with_steps("", "{step: exec db, command: touch /kept/file}");
+        let name = unique_name(&project);
+        let services = format!(
+            "services: {{db: {{<<: *idle, volumes: ['kept:/kept', 'own:/own']}}}}
+volumes: {{own: , kept: {{external: true, name: {name}}}}}"
+        );
+        project.write("compose.yaml", &(project.read("compose.yaml") + &services));
+        project.kitchen("test").exits(3).prints(&name);
+        ask_docker(&["volume", "create", &name]);
+        let _remove = Cleanup(|| drop(ask_docker(&["volume", "rm", &name])));
+        project.kitchen("test --destroy=never").succeeds();
+        project.kitchen("gc").succeeds().prints_no("Left behind");
+        std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+        project
+            .kitchen("gc --yes")
+            .succeeds()
+            .prints("Removed volume");
+        assert_nothing_is_left(&project);
+        assert_eq!(
+            ask_docker(&["volume", "ls", "-q", "-f", &format!("name={name}")]).trim(),
+            name
+        );
+    }
 }

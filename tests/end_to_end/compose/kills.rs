@@ -1,7 +1,7 @@
 //! A kitchen that is killed at any moment leaves nothing after `destroy`.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{ask_docker, project_id, require};
+use crate::support::{ask_docker, needs, project_id};
 
 const SERVICES: &str = "
 services:
@@ -16,10 +16,9 @@ const STEPS: &str = "
 wait all";
 
 /// `BANQUET_COMPOSE_KILLS` sets the number of kills, which are spread evenly over a test.
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn destroy_after_a_kill_leaves_nothing() {
-    require("compose");
     let kills: u32 = std::env::var("BANQUET_COMPOSE_KILLS").map_or(4, |it| it.parse().unwrap());
     let project = with_steps(SERVICES, STEPS);
     let whole = project.kitchen("test").succeeds().took;

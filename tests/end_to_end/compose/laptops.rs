@@ -6,7 +6,7 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::process::Command;
 
 use super::{Cleanup, assert_nothing_is_left, with_keys};
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 /// Like Docker Desktop, it shows each file as the property of the user who asks.
 const INVENT_OWNERS: &str = "bindfs --mirror=root:nobody:daemon host shared";
@@ -71,10 +71,9 @@ fn forward(from: &UnixStream, to: &UnixStream, changes_paths: bool) {
     });
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn directories_files_and_parts_arrive_in_wsl() {
-    require("compose");
     let services = "services:
   web: {<<: *idle, volumes: ['./site:/site', './settings:/settings', './data:/data']}
   reader: {<<: *idle, volumes: ['./data/inner:/inner:ro']}";
@@ -101,12 +100,9 @@ fn directories_files_and_parts_arrive_in_wsl() {
     }
 }
 
+#[needs("bindfs", "compose", "service-postgres")]
 #[test]
-#[ignore = "needs bindfs, compose, service-postgres"]
 fn users_can_write_to_a_volume_in_place_of_file_sharing() {
-    require("bindfs");
-    require("compose");
-    require("service-postgres");
     let services = "services:
   number: {<<: *idle, user: '65534', volumes: ['./shared/number:/data', './shared/new/deep:/new']}
   name: {<<: *idle, image: 'banquet/service-postgres:1', user: daemon, volumes: ['./shared/name:/data']}
@@ -127,11 +123,9 @@ fn users_can_write_to_a_volume_in_place_of_file_sharing() {
     }
 }
 
+#[needs("bindfs", "compose")]
 #[test]
-#[ignore = "needs bindfs, compose"]
 fn copy_within_the_file_sharing_belongs_to_each_user() {
-    require("bindfs");
-    require("compose");
     let services = "services:
   one: {<<: *idle, user: '65534', volumes: ['./shared/data:/data']}
   other: {<<: *idle, user: '1', volumes: ['./shared/data:/data']}";
@@ -146,11 +140,9 @@ fn copy_within_the_file_sharing_belongs_to_each_user() {
     assert_eq!(count_copies(&project, "host/cache"), 0);
 }
 
+#[needs("compose", "ntfs-3g")]
 #[test]
-#[ignore = "needs compose, ntfs-3g"]
 fn copy_ignores_case_like_its_source_or_says_that_it_cannot() {
-    require("compose");
-    require("ntfs-3g");
     let services = "services: {db: {<<: *idle, volumes: ['./shared/data:/data']}}";
     for (cache, exit_code, text) in [
         ("shared/cache", 0, "mine"),

@@ -8,10 +8,6 @@ mod configuration;
 mod corpus;
 mod crashes;
 mod edits;
-mod explore;
-mod explore_triggers;
-mod explore_upgrade;
-mod explore_work;
 mod first_process;
 mod fixture;
 mod generated;
@@ -43,7 +39,7 @@ use banquet_test_kit::compose_command;
 use crate::support::{Project, labelled, project_id};
 
 /// `*idle` is a service that sleeps. No name is looked up outside of the cluster.
-const ANCHORS: &str = "
+pub(crate) const ANCHORS: &str = "
 x-image: &image {image: 'banquet/busybox:1', pull_policy: never, stop_grace_period: 1s}
 x-base: &base {<<: *image, dns: 127.0.0.1}
 x-idle: &idle {<<: *base, command: sleep 3600}
@@ -89,7 +85,7 @@ fn compose(project: &Project, arguments: &[&str]) -> Result<String, String> {
     }
 }
 
-fn assert_nothing_is_left(project: &Project) {
+pub(crate) fn assert_nothing_is_left(project: &Project) {
     assert_eq!(labelled(project), Vec::<String>::new());
 }
 
@@ -107,7 +103,7 @@ fn unique_name(project: &Project) -> String {
 }
 
 /// Creates a project whose key `compose` has `keys`. Replaces `UNIQUE` in its Compose file by [`unique_name`].
-fn with_keys(keys: &str, compose: &str, steps: &str) -> Project {
+pub(crate) fn with_keys(keys: &str, compose: &str, steps: &str) -> Project {
     let project = Project::new().file(
         "kitchen.yml",
         &format!("compose: {{{keys}}}\n{}", multisuite(steps)),
@@ -130,7 +126,7 @@ fn start_own(project: &Project) -> Cleanup<impl FnMut()> {
     down
 }
 
-fn free_port() -> u16 {
+pub(crate) fn free_port() -> u16 {
     std::net::TcpListener::bind("127.0.0.1:0")
         .unwrap()
         .local_addr()

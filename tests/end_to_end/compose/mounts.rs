@@ -1,13 +1,11 @@
 //! Shared mounts and ways out of the copy, their warnings, and the removal of volumes.
 
 use super::{assert_nothing_is_left, compose, free_port, set_keys, start_own, with_keys};
-use crate::support::{ask_docker, require, without_route};
+use crate::support::{ask_docker, needs, without_route};
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn only_listed_paths_and_sockets_stay_shared() {
-    require("compose");
-
     let services = "services: {a: {<<: *idle, volumes: ['./app:/app', './missing:/missing', './socket:/socket']}}";
     let steps = "{step: exec a, command: 'test -S /socket && rm /app/code && touch /app/reports/new /missing/new'}";
     let project = || with_keys("shared: ./app/reports", services, steps);
@@ -28,11 +26,9 @@ fn only_listed_paths_and_sockets_stay_shared() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn shared_data_is_named_and_refused_only_while_in_use() {
-    require("compose");
-
     let services = "services: {db: {<<: *idle, volumes: ['./data:/data']}}";
     let project = with_keys(
         "mounts: shared",
@@ -54,34 +50,9 @@ fn shared_data_is_named_and_refused_only_while_in_use() {
     assert_eq!(project.read("data/rows"), "test\n");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn volume_on_a_directory_is_copied_unless_it_is_listed() {
-    require("compose");
-
-    let services = "services: {db: {<<: *idle, volumes: ['store:/data']}}
-volumes: {store: {driver_opts: {type: none, o: bind, device: '${PWD}/data'}}}";
-    for (keys, expected) in [("", "mine\n"), ("shared: [store]", "test\n")] {
-        let project = with_keys(
-            keys,
-            services,
-            "{step: exec db, command: 'grep mine /data/rows && echo test >/data/rows'}",
-        );
-        project.write("data/rows", "mine\n");
-        project.kitchen("test").succeeds();
-        assert_eq!(project.read("data/rows"), expected);
-    }
-    with_keys("shared: [stor]", services, "wait db")
-        .kitchen("validate --strict")
-        .exits(3)
-        .prints("`stor`");
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn anonymous_volume_of_an_upgraded_service_goes_without_the_state() {
-    require("compose");
-
     let steps = "{step: converge db, environment: {A: b}}\n{step: exec db, command: grep /data /proc/self/mountinfo}";
     let project = with_keys("", "services: {db: {<<: *idle, volumes: [/data]}}", steps);
     for command in ["destroy", "gc --yes"] {
@@ -96,10 +67,9 @@ fn anonymous_volume_of_an_upgraded_service_goes_without_the_state() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn listed_paths_start_empty() {
-    require("compose");
     let services = "services: {a: {<<: *idle, volumes: ['./app:/app', './photos:/photos']}}";
     let steps = "{step: exec a, command: 'find /app /photos | sort | xargs', expect: {matches: '^/app /app/cache /app/code /photos\\s*$'}}";
     let project = with_keys("empty: [./photos, ./app/cache]", services, steps);
@@ -122,10 +92,9 @@ fn listed_paths_start_empty() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn upgrade_can_mount_around_and_inside_of_a_copy() {
-    require("compose");
     let services = "services: {a: {<<: *idle, volumes: ['${SOURCE:-./app/data}:/m']}}";
     let steps = "{step: exec a, command: 'echo test >/m/rows'}
         {step: converge a, environment: {SOURCE: ./app/data/new}}
@@ -140,10 +109,9 @@ fn upgrade_can_mount_around_and_inside_of_a_copy() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn copy_does_not_create_a_path_that_compose_requires() {
-    require("compose");
     let mount = "{type: bind, source: ./missing, target: /m, bind: {create_host_path: false}}";
     let services = format!("services: {{web: {{<<: *idle, volumes: [{mount}]}}}}");
     let project = with_keys("", &services, "wait web");
@@ -154,10 +122,9 @@ fn copy_does_not_create_a_path_that_compose_requires() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn ways_out_of_the_copy_are_named_and_fail_no_gate() {
-    require("compose");
     let services = "services:
   login: {<<: *idle, ports: ['8080:80']}
   jobs: {<<: *idle, volumes: ['./dead.sock:/var/run/docker.sock:ro'], extra_hosts: ['login.test:host-gateway']}";
@@ -178,10 +145,9 @@ fn ways_out_of_the_copy_are_named_and_fail_no_gate() {
         .prints_no("jobs");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn way_out_is_refused_while_it_leads_to_the_users_project() {
-    require("compose");
     let socket = "volumes: ['./dead.sock:/var/run/docker.sock:ro']";
     let gateway = "extra_hosts: ['login.test:host-gateway']";
     for (way, entry, code_while_stopped) in [
@@ -207,5 +173,30 @@ fn way_out_is_refused_while_it_leads_to_the_users_project() {
         compose(&project, &["start"]).unwrap();
         set_keys(&project, &format!("shared: [{entry}]"));
         project.kitchen("test --strict").succeeds();
+    }
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn volume_on_a_directory_is_copied_unless_it_is_listed() {
+        let services = "services: {db: {<<: *idle, volumes: ['store:/data']}}
+volumes: {store: {driver_opts: {type: none, o: bind, device: '${PWD}/data'}}}";
+        for (keys, expected) in [("", "mine\n"), ("shared: [store]", "test\n")] {
+            let project = with_keys(
+                keys,
+                services,
+                "{step: exec db, command: 'grep mine /data/rows && echo test >/data/rows'}",
+            );
+            project.write("data/rows", "mine\n");
+            project.kitchen("test").succeeds();
+            assert_eq!(project.read("data/rows"), expected);
+        }
+        with_keys("shared: [stor]", services, "wait db")
+            .kitchen("validate --strict")
+            .exits(3)
+            .prints("`stor`");
     }
 }

@@ -1,13 +1,11 @@
 //! The terminal output for Compose projects.
 
 use super::with_steps;
-use crate::support::require;
+use crate::support::needs;
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn idle_phases_are_only_in_the_logs() {
-    require("compose");
-
     let services = "services: {a: {<<: *idle, ulimits: {core: 0}, memswap_limit: -1}}";
     let project = with_steps(services, "{step: exec a, command: ulimit -Hc | grep -x 0}");
     for command in ["plan", "list", "test --destroy=never"] {
@@ -27,11 +25,9 @@ fn idle_phases_are_only_in_the_logs() {
     project.kitchen("destroy").succeeds().prints("Destroying");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn failure_to_start_is_reported_once() {
-    require("compose");
-
     let project = with_steps(
         "services: {a: *idle, b: {<<: *idle, image: 'banquet/missing:1'}, c: *idle}",
         "wait all",

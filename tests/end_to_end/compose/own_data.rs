@@ -1,7 +1,7 @@
 //! A destructive test leaves each kind of mount of the user's project as it was.
 
 use super::{Cleanup, assert_nothing_is_left, compose, start_own, unique_name, with_keys};
-use crate::support::{Project, ask_docker, require, without_route};
+use crate::support::{Project, ask_docker, needs, without_route};
 
 const SERVICES: &str = "
 services:
@@ -83,16 +83,14 @@ fn assert_unchanged(project: &Project) {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn survives_a_test_and_kills() {
-    require("compose");
     assert_unchanged(&with_keys("", SERVICES, STEPS));
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn survives_them_when_a_helper_copies() {
-    require("compose");
     assert_unchanged(&without_route(with_keys("", SERVICES, STEPS), ""));
 }

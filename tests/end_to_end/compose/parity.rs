@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_test_kit::{compose_command, repository};
 
 use super::{Cleanup, assert_nothing_is_left, compose, corpus, free_port, unique_name};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const FIXTURE: &str = "fixtures/compose-parity";
 
@@ -72,18 +72,9 @@ fn observe_kitchen() -> Observations {
     parse(&project, &project.read("observed.txt"))
 }
 
+#[needs("compose", "curl", "jq", "service-no-shell", "service-postgres")]
 #[test]
-#[ignore = "needs compose, curl, jq, service-no-shell, service-postgres"]
 fn services_see_only_the_documented_differences() {
-    for need in [
-        "compose",
-        "curl",
-        "jq",
-        "service-no-shell",
-        "service-postgres",
-    ] {
-        require(need);
-    }
     let (original, copy) = std::thread::scope(|scope| {
         let original = scope.spawn(observe_compose);
         let copy = observe_kitchen();
@@ -119,10 +110,9 @@ fn services_see_only_the_documented_differences() {
     assert_eq!(topics.len(), 0);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn keys_that_cannot_run_here_reach_compose_unchanged() {
-    require("compose");
     assert!(corpus::check(
         &Project::copy_of(FIXTURE).read("other-keys.yaml")
     ));

@@ -1,7 +1,7 @@
 //! Silent kills, new addresses, `recreate`, and the report of `stop`.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{Project, ask_docker, require, without_route};
+use crate::support::{Project, ask_docker, needs, without_route};
 
 /// `db` has an address of the engine's choice in `front`, and two fixed ones in `back`. Tests that run
 /// at the same time need different `subnet` numbers.
@@ -28,11 +28,9 @@ networks:
     with_steps(&services, &steps.replace("FIXED", &fixed))
 }
 
+#[needs("compose", "root")]
 #[test]
-#[ignore = "needs compose, root"]
 fn silent_kill_leaves_connections_open_in_every_network() {
-    require("compose");
-    require("root");
     let connect = "{step: wait db, port: 7000}
         {step: exec app, command: 'for to in near FIXED; do setsid sh -c \"sleep 999 | nc $to 7000\" >/dev/null 2>&1 & done'}";
     let count = |step: &str, open: u8| {
@@ -63,10 +61,9 @@ fn silent_kill_leaves_connections_open_in_every_network() {
 const NOTE_ADDRESSES: &str = "{step: exec app, command: 'for name in near far web-1 web-2; do ping -4 -c1 $name >/reply || exit; sed -n \"1s/.*(\\(.*\\)).*/\\1/p\" /reply >>/old; done'}";
 const OLD_ARE_DEAD: &str = "{step: exec app, command: 'for old in FIXED $(cat /old); do if ping -c1 -W1 $old; then exit 1; fi; done'}";
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
-    require("compose");
     let movement = "{step: 'kill db, web', for: 100ms, new_address: true}";
     let steps = [
         NOTE_ADDRESSES,
@@ -84,11 +81,9 @@ fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose", "root")]
 #[test]
-#[ignore = "needs compose, root"]
 fn old_address_stays_dead_across_commands_without_a_route() {
-    require("compose");
-    require("root");
     let project = in_two_networks(3, NOTE_ADDRESSES).env("BANQUET_HOST_HELPER", "off");
     let project = without_route(project, "");
     project.kitchen("test --destroy=never").succeeds();
@@ -110,10 +105,9 @@ fn old_address_stays_dead_across_commands_without_a_route() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn recreate_keeps_volumes_definition_and_dependencies() {
-    require("compose");
     let services = "
 services:
   base: {<<: *idle, tmpfs: /memory}
@@ -147,10 +141,9 @@ volumes: {data: }";
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn stop_tells_a_forced_kill_from_the_exit_code_137() {
-    require("compose");
     let services = "
 services:
   deaf: *idle
@@ -171,10 +164,9 @@ services:
         .complains("SIGKILL");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_runs_again_after_a_stop_that_was_cut_short() {
-    require("compose");
     let services = "
 services:
   slow:
@@ -191,10 +183,9 @@ services:
         .prints("starts: 2");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn network_fault_also_ends_for_a_service_that_is_shutting_down() {
-    require("compose");
     let services = "
 services:
   peer: *idle
@@ -210,10 +201,9 @@ start slow
     with_steps(services, steps).kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn shared_network_is_refused_before_the_run() {
-    require("compose");
     let services = "services: {pod: *idle, side: {<<: *image, network_mode: 'service:pod'}}";
     for step in [
         "{step: kill side, silent: true}",
@@ -228,10 +218,9 @@ fn shared_network_is_refused_before_the_run() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_ends_after_recreate_fails_the_test() {
-    require("compose");
     let services = "services: {db: {<<: *base, volumes: [/data], command: \"sh -c 'mkdir /data/lock && sleep 999'\"}}";
     let project = with_steps(
         services,

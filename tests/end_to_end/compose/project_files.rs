@@ -4,12 +4,11 @@ use banquet_sdk_tools::dotenv;
 use serde_json::Value;
 
 use super::{assert_nothing_is_left, compose, with_keys};
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn kitchen_and_init_choose_the_files_that_compose_does() {
-    require("compose");
     for variables in [
         "COMPOSE_FILE=compose.yaml:dev.yaml",
         "STAGE=dev\r\nexport COMPOSE_FILE=\"${STAGE}.yaml,deploy/inner.yaml\" # mine\r\nCOMPOSE_PATH_SEPARATOR=,",
@@ -41,10 +40,9 @@ fn kitchen_and_init_choose_the_files_that_compose_does() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn variables_are_read_as_compose_reads_them() {
-    require("compose");
     let text = "\u{feff}A=two words # remark\r\nexport B = 'it\\'s $A\nmore'\nC: \"\\\"$A\\\"\\n\\$x\\\\\"\nD=${NO_SUCH:-${A}}#$$1\n";
     let model = "services: {a: {image: a, environment: [A, B, C, D]}}";
     let project = Project::new()
@@ -56,10 +54,9 @@ fn variables_are_read_as_compose_reads_them() {
     assert_eq!(parsed, printed["services"]["a"]["environment"]);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn pull_policy_chooses_the_image_unless_it_cannot_be_pulled() {
-    require("compose");
     let services = "services:
   published: {<<: *idle, pull_policy: missing, build: ./absent}
   own: {<<: *idle, image: UNIQUE, build: .}
@@ -72,10 +69,9 @@ fn pull_policy_chooses_the_image_unless_it_cannot_be_pulled() {
     ran.succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn image_that_was_built_here_is_built_again_under_another_tag() {
-    require("compose");
     let services = "services: {app: {<<: *idle, image: UNIQUE, pull_policy: missing, build: .}}";
     let project = with_keys("", services, "{step: exec app, command: grep new /version}")
         .file(
@@ -95,10 +91,9 @@ fn image_that_was_built_here_is_built_again_under_another_tag() {
     assert_eq!(find_id(), id);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn hook_that_fails_is_reported_and_leaves_nothing() {
-    require("compose");
     for (hook, exit_code, text) in [
         (
             "pre_stop: [{command: 'false'}]",

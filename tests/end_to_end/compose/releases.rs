@@ -4,12 +4,11 @@ use super::{
     ANCHORS, assert_nothing_is_left, compose, free_port, multisuite, unique_name, with_keys,
     with_steps,
 };
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 use banquet_test_kit::compose_command;
 
 /// The cluster starts with the services `old`, which are in the directory of that name.
 fn releases(old: &str, new: &str, steps: &str) -> Project {
-    require("compose");
     let config = format!(
         "compose: {{ports: publish}}\n{}  release: old\n",
         multisuite(steps)
@@ -37,8 +36,8 @@ fn with_job(steps: &str) -> Project {
         .file("app/migrate", "printf 2 >> /data/schema")
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn code_follows_the_release_and_data_stays() {
     let steps = "
         {step: exec web-1, command: touch /app/upload && ls /app/obsolete}
@@ -58,8 +57,8 @@ fn code_follows_the_release_and_data_stays() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn failed_job_fails_the_upgrade_and_the_way_back_works() {
     let steps = "
         {step: upgrade web, expect_failure: {contains: no such table}}
@@ -70,8 +69,8 @@ fn failed_job_fails_the_upgrade_and_the_way_back_works() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn interrupted_job_runs_again() {
     let job = "mkdir /data/lock || exit 9; sleep 2; rmdir /data/lock";
     let project = with_job("{step: upgrade all, interrupt_jobs: 700ms}").file("app/migrate", job);
@@ -86,10 +85,9 @@ fn interrupted_job_runs_again() {
         .prints("each a little later");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn renamed_service_keeps_its_host_port_and_its_volume() {
-    require("curl");
     let port = free_port();
     let services = |name: &str, inner: u16| {
         format!(
@@ -118,8 +116,8 @@ fn renamed_service_keeps_its_host_port_and_its_volume() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn images_of_both_releases_are_built_and_the_users_tag_stays() {
     let steps = "
         {step: exec app, command: test $BUILD = old}
@@ -149,8 +147,8 @@ fn images_of_both_releases_are_built_and_the_users_tag_stays() {
     project.kitchen("gc --yes --all").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn own_command_moves_the_services_that_it_names() {
     let steps = "
         {step: upgrade all, command: ./deploy}
@@ -177,10 +175,9 @@ services:
     depends_on: {job: {condition: service_completed_successfully}}
 volumes: {data: }";
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn converge_of_several_services_follows_depends_on() {
-    require("compose");
     let steps = "
         {step: converge app job, environment: {VERSION: 2}}
         {step: exec app, command: grep /data/2 /seen}";
@@ -189,10 +186,9 @@ fn converge_of_several_services_follows_depends_on() {
         .succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn converge_that_leaves_a_job_old_or_has_a_misspelt_variable_is_a_weak_pass() {
-    require("compose");
     for (variable, warning) in [
         ("VERSION", "depends on the job job"),
         ("VERSOIN", "have changed nothing"),
@@ -208,10 +204,9 @@ fn converge_that_leaves_a_job_old_or_has_a_misspelt_variable_is_a_weak_pass() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn recreate_with_an_old_copy_of_the_code_is_a_weak_pass() {
-    require("compose");
     let steps = "
         {step: run, command: echo 2 > code/version}
         recreate app

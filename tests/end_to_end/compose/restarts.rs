@@ -1,7 +1,7 @@
 //! Services that rely on their restart policy.
 
 use super::with_steps;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// `app` exits if it cannot reach `db`, or finds /crash. `db` needs three seconds to listen.
 const SERVICES: &str = "
@@ -21,12 +21,11 @@ const HEALTH: &str = "healthcheck: {test: 'wget -qO- db/group', interval: 1s, re
 const CRASH: &str = "{step: exec app, command: '(sleep 1; touch /crash) >/dev/null 2>&1 &'}";
 
 fn project(health: &str, steps: &str) -> Project {
-    require("compose");
     with_steps(&SERVICES.replace("HEALTH", health), steps)
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn restarts_pass_at_the_start_and_while_a_dependency_recovers() {
     for health in [HEALTH, ""] {
         project(
@@ -40,8 +39,8 @@ fn restarts_pass_at_the_start_and_while_a_dependency_recovers() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn fault_explains_no_restart_of_a_stranger_or_after_the_recovery() {
     for steps in [
         format!("kill other\n{CRASH}\nsleep 3s"),
@@ -54,10 +53,9 @@ fn fault_explains_no_restart_of_a_stranger_or_after_the_recovery() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_never_stays_up_is_a_crash_loop() {
-    require("compose");
     let services =
         "services: {app: {<<: *base, restart: always, command: sh -c 'sleep 0.2; exit 1'}}";
     with_steps(services, "wait app")

@@ -3,7 +3,7 @@
 use banquet_test_kit::compose_command;
 
 use super::{ANCHORS, Cleanup, multisuite, project, unique_name, with_keys};
-use crate::support::require;
+use crate::support::needs;
 
 const SERVICES: &str = r#"
 include: [{path: part/compose.yaml, env_file: part/values}]
@@ -21,10 +21,9 @@ const INCLUDED: &str = r#"
 services:
   part: {image: "banquet/busybox:1", network_mode: none, command: "echo ${PART_TOKEN}"}"#;
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn no_input_reaches_a_log_or_a_report() {
-    require("compose");
     let steps = multisuite(
         "{step: exec cache, command: cat /run/secrets/*}\n{step: run, command: ./check}",
     );
@@ -59,10 +58,9 @@ fn no_input_reaches_a_log_or_a_report() {
     assert_eq!(found.status.code(), Some(1), "{found:?}");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn error_of_compose_does_not_quote_a_secret() {
-    require("compose");
     let project = with_keys("", "services: {a: *idle}", "wait a")
         .file(".env", "DB_PASSWORD=\"hidden-value\n");
     project
@@ -72,10 +70,9 @@ fn error_of_compose_does_not_quote_a_secret() {
         .prints_no("hidden-value");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn password_that_is_a_name_hides_no_member() {
-    require("compose");
     let services =
         "services: {postgres-main: {<<: *idle, environment: {POSTGRES_PASSWORD: postgres}}}";
     let steps =
@@ -88,10 +85,9 @@ fn password_that_is_a_name_hides_no_member() {
         .prints_no("******-main");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn stray_byte_in_the_env_file_changes_nothing() {
-    require("compose");
     let services = "services: {db: {<<: *idle, environment: {OTHER: '${DB_PASSWORD}'}}}";
     let project = with_keys(
         "",
@@ -108,10 +104,9 @@ fn stray_byte_in_the_env_file_changes_nothing() {
         .prints_no("hidden-");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn mounted_file_of_credentials_is_known() {
-    require("compose");
     let services = "services: {db: {<<: *idle, volumes: ['./logins:/root/.pgpass:ro']}}";
     with_keys("", services, "{step: exec db, command: cat /root/.pgpass}")
         .file("logins", "db:5432:shop:ann:hidden-value\n")
@@ -120,10 +115,9 @@ fn mounted_file_of_credentials_is_known() {
         .prints("db:5432:shop:ann:******");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn kitchen_directory_stays_out_of_images_that_a_command_builds() {
-    require("compose");
     let services = "services: {db: *idle, tool: {build: ., image: '${IMAGE}', profiles: [tools]}}";
     let script = r#"set -ex
 check() {
@@ -143,10 +137,9 @@ $COMPOSE build tool; check
     project.env("IMAGE", &image).kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn kitchen_directory_stays_out_of_images() {
-    require("compose");
     let services = "services: {app: {build: ., network_mode: none, stop_grace_period: 1s, environment: [TOKEN]}}";
     let steps = multisuite(
         "upgrade all

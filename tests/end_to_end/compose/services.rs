@@ -1,7 +1,7 @@
 //! Services are not machines.
 
 use super::{multisuite, project, with_keys, with_steps};
-use crate::support::require;
+use crate::support::needs;
 
 /// Exits with 3 when it finds the file /crash, and removes that file first.
 const FRAGILE: &str = "
@@ -15,26 +15,9 @@ services:
 const CRASH: &str =
     "{step: exec app, command: '(sleep 1; touch /crash) >/dev/null 2>&1 &'}\nsleep 4s";
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn exit_fails_the_test_despite_a_restart_policy() {
-    require("compose");
-    for rest in [
-        "",
-        "{step: kill app, for: 100ms}",
-        "{step: exec app, command: 'false', expect_failure: true}",
-    ] {
-        let project = with_steps(FRAGILE, &format!("{CRASH}\n{rest}"));
-        let ran = project.kitchen("test --destroy=always").exits(10);
-        ran.prints("app exited with code 3")
-            .prints("no fault explains that");
-    }
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn exit_fails_the_step_if_the_policy_lasts_until_healthy() {
-    require("compose");
     with_keys("restart: until-healthy", FRAGILE, CRASH)
         .kitchen("test --destroy=always")
         .exits(10)
@@ -42,10 +25,9 @@ fn exit_fails_the_step_if_the_policy_lasts_until_healthy() {
         .complains("out of luck");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn allow_exit_keeps_the_restart_policy_which_does_not_undo_a_kill() {
-    require("compose");
     let steps = format!(
         "{CRASH}
          wait app
@@ -68,10 +50,9 @@ fn allow_exit_keeps_the_restart_policy_which_does_not_undo_a_kill() {
     );
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn output_goes_to_the_log_and_the_report_and_old_lines_do_not_count() {
-    require("compose");
     let services = "services: {app: {<<: *base, command: \"sh -c '[ -e /ran ] || echo first start >&2; touch /ran; echo listening; sleep 3600'\"}}";
     let steps = "
         {step: wait app, log: {matches: '^first st.rt'}}
@@ -87,11 +68,9 @@ fn output_goes_to_the_log_and_the_report_and_old_lines_do_not_count() {
         .prints("first start");
 }
 
+#[needs("compose", "nftables")]
 #[test]
-#[ignore = "needs compose, nftables"]
 fn one_shot_services_take_no_part_in_faults() {
-    require("compose");
-    require("nftables");
     let services = "
 services:
   seed: {<<: *base, command: echo seeded}
@@ -112,12 +91,9 @@ services:
         .prints("`kill seed` has no effect: the service seed has already ended");
 }
 
+#[needs("compose", "nftables", "curl")]
 #[test]
-#[ignore = "needs compose, nftables, curl"]
 fn sidecar_shares_faults_and_restarts_of_its_network() {
-    require("compose");
-    require("nftables");
-    require("curl");
     let services = "
 services:
   pod: *idle
@@ -141,10 +117,9 @@ services:
     with_steps(services, &steps).kitchen("test").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn image_without_a_shell_runs_simple_commands() {
-    require("compose");
     let dockerfile =
         "FROM banquet/busybox:1 AS tools\nFROM scratch\nCOPY --from=tools /bin/busybox /\n";
     let services = "services: {bare: {build: ., command: /busybox sleep 3600}}";
@@ -170,10 +145,9 @@ fn image_without_a_shell_runs_simple_commands() {
         .prints("Removed image");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn heartbeat_uses_the_network_that_it_shares_with_its_target() {
-    require("compose");
     let services = "
 services:
   web: {<<: *base, command: httpd -f -p 80 -h /etc, networks: {back: , front: {aliases: [shop]}}}
@@ -190,25 +164,9 @@ networks: {back: , front: }";
     ran.prints_in_order(&["Finished step 4", "have no network in common"]);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn replica_can_join_later_and_leave() {
-    require("compose");
-    let steps = "
-            {step: exec web-1, command: ping -c1 -W1 web-2, expect_failure: {exit_code: 1}}
-            create web-2
-            {step: exec web-1, command: ping -c1 -W5 web-2}
-            destroy web-1
-            {step: exec web-2, command: ping -c1 -W5 web}";
-    with_steps("services: {web: {<<: *idle, scale: 2}}", steps)
-        .kitchen("test")
-        .succeeds();
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn sidecar_stays_in_the_old_network_after_a_crash() {
-    require("compose");
     let services = "
 services:
   pod: {<<: *idle, restart: always}
@@ -232,4 +190,37 @@ services:
         .kitchen("test")
         .succeeds()
         .prints("web stays in the network that pod had before its crash");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn exit_fails_the_test_despite_a_restart_policy() {
+        for rest in [
+            "",
+            "{step: kill app, for: 100ms}",
+            "{step: exec app, command: 'false', expect_failure: true}",
+        ] {
+            let project = with_steps(FRAGILE, &format!("{CRASH}\n{rest}"));
+            let ran = project.kitchen("test --destroy=always").exits(10);
+            ran.prints("app exited with code 3")
+                .prints("no fault explains that");
+        }
+    }
+
+    #[needs("compose")]
+    #[test]
+    fn replica_can_join_later_and_leave() {
+        let steps = "
+            {step: exec web-1, command: ping -c1 -W1 web-2, expect_failure: {exit_code: 1}}
+            create web-2
+            {step: exec web-1, command: ping -c1 -W5 web-2}
+            destroy web-1
+            {step: exec web-2, command: ping -c1 -W5 web}";
+        with_steps("services: {web: {<<: *idle, scale: 2}}", steps)
+            .kitchen("test")
+            .succeeds();
+    }
 }

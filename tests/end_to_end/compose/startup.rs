@@ -1,13 +1,11 @@
 //! Services without a health check, whose images expose ports.
 
 use super::with_keys;
-use crate::support::{require, without_route};
+use crate::support::{needs, without_route};
 
+#[needs("compose", "service-postgres")]
 #[test]
-#[ignore = "needs compose, service-postgres"]
 fn first_step_waits_for_the_entry_script() {
-    require("compose");
-    require("service-postgres");
     let services = "services:
   db:
     image: banquet/service-postgres:1
@@ -22,12 +20,9 @@ fn first_step_waits_for_the_entry_script() {
         .prints("waiting for the entry script");
 }
 
+#[needs("compose", "curl", "service-nginx")]
 #[test]
-#[ignore = "needs compose, curl, service-nginx"]
 fn port_of_the_image_is_awaited_and_has_a_variable() {
-    require("compose");
-    require("curl");
-    require("service-nginx");
     let services = r#"services:
   web: {<<: *base, image: 'banquet/service-nginx:1', command: [sh, -c, 'sleep 4; exec nginx -g "daemon off;"']}"#;
     let steps = "{step: run, command: ./check}\nreboot web\n{step: run, command: ./check}";
@@ -39,11 +34,9 @@ fn port_of_the_image_is_awaited_and_has_a_variable() {
     }
 }
 
+#[needs("compose", "service-redis")]
 #[test]
-#[ignore = "needs compose, service-redis"]
 fn port_that_never_opens_fails_no_wait() {
-    require("compose");
-    require("service-redis");
     let services = "services: {worker: {<<: *idle, image: 'banquet/service-redis:1'}}";
     let steps = "{step: wait worker, ports: true, timeout: 10s}\nreboot worker\n{step: wait worker, ports: true}";
     with_keys("", services, steps)

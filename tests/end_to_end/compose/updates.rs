@@ -1,13 +1,11 @@
 //! `converge` of a service.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{ask_docker, require};
+use crate::support::{ask_docker, needs};
 
+#[needs("compose", "service-redis")]
 #[test]
-#[ignore = "needs compose, service-redis"]
 fn one_replica_is_recreated_and_keeps_its_volumes() {
-    require("compose");
-    require("service-redis");
     let services = "
 services:
   db: {<<: *idle, scale: 2, hostname: 'v${VERSION:-1}', volumes: ['data:/named', /anonymous]}
@@ -31,34 +29,9 @@ volumes: {data: }";
     assert_nothing_is_left(&project);
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn failed_upgrade_is_rolled_back() {
-    require("compose");
-    let services = "
-services:
-  web:
-    <<: *base
-    scale: 2
-    command: sh -c '[ -z \"$$BROKEN\" ] && exec sleep 3600; echo bad release; exit 4'
-    healthcheck: {test: 'true', interval: 500ms}";
-    let rolling = r#"{rolling: {over: web, steps: [{step: "converge {{member.suite}}", environment: {BROKEN: 1}}], on_failure: back, back: ["converge {{member.suite}}"]}}"#;
-    let project = with_steps(services, rolling);
-    project
-        .kitchen("test")
-        .exits(11)
-        .prints("exit code 4")
-        .prints("bad release");
-    project
-        .kitchen("list --live")
-        .succeeds()
-        .prints("2 of 2 live");
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn converge_applies_a_change_of_the_source() {
-    require("compose");
     let dockerfile = |text: &str| {
         format!("FROM banquet/busybox:1\nENV BUILD={text}\nCMD [\"sleep\", \"3600\"]\n")
     };
@@ -77,10 +50,9 @@ fn converge_applies_a_change_of_the_source() {
     project.kitchen("gc --yes --all").succeeds();
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn upgrade_without_a_health_check_must_stay_up() {
-    require("compose");
     let services = "services: {web: {<<: *base, command: 'sh -c \"sleep ${LIFE:-3600}; exit 4\"'}}";
     let project = with_steps(
         services,
@@ -91,4 +63,31 @@ fn upgrade_without_a_health_check_must_stay_up() {
     assert_ne!(ran.code, Some(0));
     ran.prints("code 4");
     project.kitchen("test --destroy=always").prints("code 4");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn failed_upgrade_is_rolled_back() {
+        let services = "
+services:
+  web:
+    <<: *base
+    scale: 2
+    command: sh -c '[ -z \"$$BROKEN\" ] && exec sleep 3600; echo bad release; exit 4'
+    healthcheck: {test: 'true', interval: 500ms}";
+        let rolling = r#"{rolling: {over: web, steps: [{step: "converge {{member.suite}}", environment: {BROKEN: 1}}], on_failure: back, back: ["converge {{member.suite}}"]}}"#;
+        let project = with_steps(services, rolling);
+        project
+            .kitchen("test")
+            .exits(11)
+            .prints("exit code 4")
+            .prints("bad release");
+        project
+            .kitchen("list --live")
+            .succeeds()
+            .prints("2 of 2 live");
+    }
 }

@@ -1,7 +1,7 @@
 //! Naive tests of services must not pass without evidence.
 
 use super::{project, with_steps};
-use crate::support::require;
+use crate::support::needs;
 
 const SERVERS: &str = "
 x-server: &server {<<: *base, command: httpd -f -p 80 -h /etc}
@@ -20,33 +20,17 @@ fn during_heartbeat(max_outage: &str, steps: &str) -> String {
 }
 
 /// The engine gives the lowest free address to the container that starts.
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn heartbeat_is_not_answered_by_the_heir_of_an_address() {
-    require("compose");
     let steps = during_heartbeat("5s", "kill api, {step: kill admin, for: 100ms}, sleep 5s");
     let project = with_steps(SERVERS, &steps);
     project.kitchen("test").exits(10).prints("another address");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
-fn heartbeat_follows_a_service_to_its_new_address() {
-    require("compose");
-    let steps = during_heartbeat(
-        "90s",
-        "kill api admin, start admin, start api, kill admin, sleep 2s",
-    );
-    with_steps(SERVERS, &steps)
-        .kitchen("test")
-        .succeeds()
-        .prints("another address");
-}
-
-#[test]
-#[ignore = "needs compose"]
 fn wait_does_not_trust_an_old_health_check() {
-    require("compose");
     let services = "services: {app: {<<: *idle, healthcheck: {test: test ! -e /broken, interval: 500ms, retries: 1000}}}";
     let steps = "wait app\n{step: exec app, command: touch /broken}\n{step: wait app, timeout: 5s}";
     let ran = with_steps(services, steps).kitchen("test").exits(10);
@@ -54,10 +38,9 @@ fn wait_does_not_trust_an_old_health_check() {
         .complains("its health check exits with 1");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_crashes_soon_after_a_restart_has_not_recovered() {
-    require("compose");
     let command = "sh -c 'mkdir /lock || { sleep 1; exit 7; }; sleep 3600'";
     let services = format!("services: {{app: {{<<: *base, command: \"{command}\"}}}}");
     let steps = "{step: wait app, file: /lock}\n{step: kill app, for: 100ms}";
@@ -67,10 +50,9 @@ fn service_that_crashes_soon_after_a_restart_has_not_recovered() {
         .complains("exit code 7");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn upgrade_that_changes_nothing_fails_the_gate() {
-    require("compose");
     let project = with_steps(
         "services: {app: *idle}",
         "{step: converge app, image: 'banquet/busybox:1'}\nwait app",
@@ -81,10 +63,9 @@ fn upgrade_that_changes_nothing_fails_the_gate() {
         .complains("`converge app` has no effect");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn variable_that_no_file_uses_is_reported() {
-    require("compose");
     let platforms = "platforms: [{name: a, compose: {environment: {VERISON: 1, TAG: 1}}}]";
     let project = project(
         "services: {app: {image: 'app:${VERSION:-1}-$TAG'}}",
@@ -98,10 +79,9 @@ fn variable_that_no_file_uses_is_reported() {
     assert!(!transcript.contains("variable `TAG`"), "{transcript}");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn services_are_measured_beside_a_finished_job_and_a_sidecar() {
-    require("compose");
     let services = "
 services:
   job: {<<: *base, command: 'true'}
@@ -140,4 +120,21 @@ services:
         has_line(&[r#""member":"main-sidecar"#, r#""ports":null"#]),
         "{timeline}"
     );
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn heartbeat_follows_a_service_to_its_new_address() {
+        let steps = during_heartbeat(
+            "90s",
+            "kill api admin, start admin, start api, kill admin, sleep 2s",
+        );
+        with_steps(SERVERS, &steps)
+            .kitchen("test")
+            .succeeds()
+            .prints("another address");
+    }
 }

@@ -1,6 +1,6 @@
 //! Every mistake is reported with its place and what to do, and never with exit code 0.
 
-use crate::support::{self, Project, Ran, ignore_without};
+use crate::support::{self, Project, Ran, needs};
 
 const BASE: &str = "driver: dummy
 provisioner: dummy
@@ -212,8 +212,8 @@ fn two_runs_at_once_on_one_cluster() {
 }
 
 #[cfg(unix)]
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn output_that_is_not_utf8_and_output_without_end() {
     let text = "driver: exec\nverifier: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n\
         provisioner:\n  name: shell\n  command: |\n    printf 'half \\377 a word\\n'\n    \
@@ -235,7 +235,7 @@ fn output_that_is_not_utf8_and_output_without_end() {
 }
 
 #[cfg(unix)]
-#[ignore_without("ordinary-user")]
+#[needs("ordinary-user")]
 #[test]
 fn a_kitchen_directory_that_cannot_be_written() {
     use std::os::unix::fs::PermissionsExt;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::support::{Project, Ran};
+use crate::support::{Project, Ran, needs};
 use serde_json::{Map, Value};
 
 /// Hardest template that needs no Ruby (`erb_tier`).
@@ -251,8 +251,8 @@ fn files_of_the_project_are_read_as_test_kitchen_reads_them() {
     assert!(wrong.is_empty(), "{}", notes(&wrong));
 }
 
+#[needs("corpus")]
 #[test]
-#[ignore = "needs corpus"]
 fn files_that_people_wrote_are_read_as_test_kitchen_reads_them() {
     let cases = of_people();
     let outcomes = outcomes(&cases);
@@ -297,8 +297,8 @@ fn of_people() -> Vec<Case> {
     cases(&folder.join("files"), &folder.join("expected"))
 }
 
+#[needs("corpus")]
 #[test]
-#[ignore = "needs corpus"]
 fn files_of_kitchen_terraform_are_valid() {
     let cases = of_people();
     let names_it = |case: &&Case| {
@@ -316,8 +316,8 @@ fn files_of_kitchen_terraform_are_valid() {
     }
 }
 
+#[needs("corpus")]
 #[test]
-#[ignore = "needs corpus"]
 fn most_files_that_people_wrote_find_all_their_plugins() {
     let cases = of_people();
     let built = kitchen::registry::builtin();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 use banquet_sdk::PluginInfo;
 use kitchen::registry;
 
@@ -18,12 +18,10 @@ fn the_example_is_valid_and_warns_of_nothing() {
     assert_eq!(example().problems_but_for_files(), Vec::<String>::new());
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn the_example_is_planned_without_a_warning() {
     // The plan asks whether this machine can set the network faults.
-    require("sandbox");
-    require("nftables");
     example().kitchen("plan").succeeds().is_quiet();
 }
 

@@ -1,7 +1,7 @@
 //! What the user's values and commands know: expressions among the braces of other tools, facts of
 //! members in every place that reports them, and the kitchen that commands of the workstation find.
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 /// A cluster of `a` and `b` that is machines in name only, and `alone` beside it.
 const DUMMIES: &str = "driver: {name: dummy, journal: journal}
@@ -91,8 +91,8 @@ fn refused(project: &Project, line: usize, reason: &str, help: &str) {
     assert!(!project.has(".kitchen/b-host.yml"), "a machine was made");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_member_that_is_not_there_is_refused_before_a_machine_is_made() {
     for place in PLACES {
         let steps = format!(
@@ -277,7 +277,7 @@ fn hooks_know_the_peers_from_the_beginning() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn every_fact_has_its_value_in_every_place() {
     let text = "driver: sandbox
@@ -315,11 +315,13 @@ multisuites:
         .succeeds();
 }
 
-#[test]
-#[ignore = "needs docker"]
-fn containers_report_their_host_names() {
-    require("docker");
-    let text = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn containers_report_their_host_names() {
+        let text = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}
 provisioner: {name: shell, command: 'true', sudo: false}
 platforms: [{name: box}]
 suites: [{name: a}, {name: b, driver: {hostname: other}}]
@@ -331,8 +333,9 @@ multisuites:
   - step: exec b
     command: '[ \"$(hostname)\" = {{peers.b.hostname}} ] && [ {{instance.hostname}} = other ]'
 ";
-    Project::new()
-        .file("kitchen.yml", text)
-        .kitchen("test --destroy=always")
-        .succeeds();
+        Project::new()
+            .file("kitchen.yml", text)
+            .kitchen("test --destroy=always")
+            .succeeds();
+    }
 }

@@ -1,7 +1,7 @@
 //! What is known to fail before a machine is made: paths of the workstation that are missing, values
 //! of wrong types, members that are gone, checks that are lost. Refused with the place.
 
-use crate::support::{Project, Ran};
+use crate::support::{Project, Ran, needs};
 
 /// A cluster of `a` and `b` with these lines of settings and these steps, and all that is made noted.
 fn cluster(settings: &str, steps: &str) -> Project {
@@ -45,8 +45,8 @@ fn doubted_alone(project: &Project, expected: &str) {
     validate.prints(expected).prints("0 errors");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_path_of_a_plugin_that_is_missing_is_refused_in_a_cluster_and_doubted_elsewhere() {
     for (settings, step, expected) in [
         (
@@ -430,12 +430,9 @@ suites: [{name: a, verifier: {test_base_path: tests}}]
 
 /// What plugins in other processes say of their settings, by `paths` and by their schema.
 #[cfg(target_os = "linux")]
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn settings_of_plugins_in_other_processes_are_looked_at() {
-    use crate::support::require;
-
-    require("python3");
     for (written, wrong, expected) in [
         (
             "name: make ",

@@ -1,6 +1,6 @@
 //! `validate` and `plan` report what the Ansible, Puppet and Salt provisioners would refuse or ignore.
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 /// A project with one instance, and files that satisfy each of the provisioners.
 fn project(provisioner: &str, platform: &str) -> Project {
@@ -154,11 +154,9 @@ fn a_missing_workstation_tool_stops_a_run_but_not_validate() {
     }
 }
 
+#[needs("python3", "sandbox")]
 #[test]
-#[ignore = "needs python3, sandbox"]
 fn a_failed_installer_download_names_address_and_reason() {
-    require("sandbox");
-    require("python3");
     let config = "driver: sandbox
 provisioner:
   name: puppet_apply
@@ -178,7 +176,7 @@ suites: [{name: default}]
         .prints("refused");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn ansible_files_are_linked_into_etc_without_replacing_any() {
     let config = "driver: sandbox

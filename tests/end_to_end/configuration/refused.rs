@@ -1,7 +1,7 @@
 //! Configurations that would test less than they say: refused before a machine is made, with the
 //! place and what to write.
 
-use crate::support::{Project, Ran};
+use crate::support::{Project, Ran, needs};
 
 const HEAD: &str = "driver: {name: dummy, journal: journal}
 transport: dummy
@@ -340,8 +340,8 @@ multisuites:
   - {step: create a, timeout: 5m}
 ";
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn the_limit_of_all_steps_ends_a_step_and_says_where_it_is_set() {
     for step in [
         "{step: converge a, sleep: 60}",

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 /// Fails with exit code 1, but passes if a shell reads it unchanged.
 const FAILING: &str = "\u{FEFF}#!/bin/sh -e\r\nset -e\r\nfalse\r\necho unreachable\r\n";
@@ -21,10 +21,9 @@ fn project(top: &str, steps: &str) -> Project {
     Project::new().file("kitchen.yml", &file)
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn scripts_on_a_member_give_the_results_of_clean_ones() {
-    require("sandbox");
     let test = "test/integration/a/bash/a_test.sh";
     for (step, path, failure) in [
         ("verify a", test, 10),
@@ -47,8 +46,8 @@ fn scripts_on_a_member_give_the_results_of_clean_ones() {
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn scripts_on_the_workstation_give_the_results_of_clean_ones() {
     for (top, step, failure) in [
         ("", "{step: run, command: ./check.sh}", 10),
@@ -99,7 +98,7 @@ fn reports_in_utf16_are_read() {
     }
 }
 
-#[ignore_without("prove")]
+#[needs("prove")]
 #[test]
 fn prove_accepts_the_report_of_a_run_that_passed() {
     let project = project("driver: dummy\nverifier: dummy", "verify a");
@@ -114,7 +113,7 @@ fn prove_accepts_the_report_of_a_run_that_passed() {
     assert!(output.status.success(), "{output:?}");
 }
 
-#[ignore_without("bash")]
+#[needs("bash")]
 #[test]
 fn a_failing_script_that_another_program_starts_does_not_pass() {
     let command = "command: 'find t -type f | xargs -n1 bash'";
@@ -132,7 +131,7 @@ fn a_failing_script_that_another_program_starts_does_not_pass() {
     }
 }
 
-#[ignore_without("bash")]
+#[needs("bash")]
 #[test]
 fn misread_script_outside_of_a_check_gives_a_warning() {
     let command = "'find t -type f | xargs -n1 bash'";

@@ -1,6 +1,6 @@
 //! Spellings of durations, sizes and other values, with the plugins of the build.
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn project(text: &str) -> Project {
     let head = "platforms: [{name: host}]\nsuites: [{name: db}]\n";
@@ -73,10 +73,9 @@ multisuites:
     project(text).kitchen("test").succeeds();
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn a_plugin_in_another_process_gets_values_without_quotes() {
-    require("python3");
     let plugin = r#"#!/usr/bin/env python3
 import json, sys
 

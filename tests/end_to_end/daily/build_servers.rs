@@ -3,13 +3,12 @@
 use banquet_test_kit::repository;
 
 use super::{case, cluster, edit};
-use crate::support::{ignore_without, is_junit, require};
+use crate::support::{is_junit, needs};
 
 /// Jenkins itself does not run here: this runs the pipeline's script, and checks what its step `junit` needs.
+#[needs("sandbox", "xmllint")]
 #[test]
-#[ignore = "needs sandbox, xmllint"]
 fn each_part_of_the_documented_pipeline_has_a_case_and_its_own_files() {
-    require("sandbox");
     let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
     let script = page.split("'''").nth(1).unwrap();
     let project = case("empty-part-fails-in-jenkins");
@@ -30,7 +29,7 @@ fn each_part_of_the_documented_pipeline_has_a_case_and_its_own_files() {
     assert_eq!(empty_parts, 3);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn destroy_of_a_part_keeps_the_snapshots_of_the_other() {
     let project = cluster("driver: sandbox\nsuites: [{name: web}]", "- setup web");

@@ -1,7 +1,7 @@
 //! A command behaves as it does in a script, with each transport and in each place of the file.
 
 use super::{GATE, case, cluster};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// Each command passes only if no process has the word NEEDLE, which is also the name of the suite.
 const HEAD: &str = "
@@ -33,63 +33,58 @@ const STEPS: &str = r#"
 "#;
 
 fn project_with(plugins: &str) -> Project {
-    require("pgrep");
-    require("python3");
     let needle = format!("worker{:08x}", rand::random::<u32>());
     let head = format!("{plugins}{HEAD}").replace("NEEDLE", &needle);
     cluster(&head, &STEPS.replace("NEEDLE", &needle))
 }
 
+#[needs("pgrep", "sandbox")]
 #[test]
-#[ignore = "needs pgrep, sandbox"]
 fn worker_that_never_ran_is_not_found() {
-    require("pgrep");
     case("pgrep-finds-its-own-shell")
         .kitchen(GATE)
         .exits(10)
         .complains("exit code 1,");
 }
 
+#[needs("pgrep", "python3", "sandbox")]
 #[test]
-#[ignore = "needs pgrep, python3, sandbox"]
 fn in_a_sandbox() {
     project_with("driver: sandbox").kitchen(GATE).succeeds();
 }
 
+#[needs("pgrep", "python3")]
 #[test]
-#[ignore = "needs pgrep, python3"]
 fn on_the_workstation() {
     project_with("driver: exec").kitchen(GATE).succeeds();
 }
 
+#[needs("docker-ssh", "pgrep", "python3")]
 #[test]
-#[ignore = "needs docker-ssh, pgrep, python3"]
 fn in_a_container() {
-    require("docker-ssh");
     project_with("driver: {name: docker, image: 'banquet/debian-ssh:1'}")
         .kitchen(GATE)
         .succeeds();
 }
 
+#[needs("docker-ssh", "pgrep", "python3")]
 #[test]
-#[ignore = "needs docker-ssh, pgrep, python3"]
 fn over_ssh() {
-    require("docker-ssh");
     let plugins = "driver: {name: docker, image: 'banquet/debian-ssh:1', run_command: /usr/sbin/sshd -D, prepare: false}
 transport: {name: ssh, username: kitchen, password: kitchen}";
     project_with(plugins).kitchen(GATE).succeeds();
 }
 
+#[needs("pgrep", "python3")]
 #[test]
-#[ignore = "needs pgrep, python3"]
 fn with_a_transport_in_another_program() {
     let project = project_with("driver: exec\ntransport: mine");
     project.kitchen("plugin new transport mine").succeeds();
     project.kitchen(GATE).succeeds();
 }
 
+#[needs("pgrep", "user-sandbox")]
 #[test]
-#[ignore = "needs pgrep, user-sandbox"]
 fn sandbox_of_an_ordinary_user_hides_its_name_and_can_still_nest_namespaces() {
     let steps = "- {step: exec worker, command: '! pgrep -af worker'}\n- {step: exec worker, command: unshare -rpf --mount-proc true}";
     cluster("driver: sandbox\nsuites: [{name: worker}]", steps)

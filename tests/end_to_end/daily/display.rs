@@ -1,7 +1,7 @@
 //! One row for each step, as a pseudo-terminal shows it.
 
 use super::{cluster, edit};
-use crate::support::{Project, Ran, ignore_without};
+use crate::support::{Project, Ran, needs};
 
 const HEAD: &str = "driver: exec
 provisioner: {name: shell, command: 'echo installing-$((1+1))'}
@@ -32,7 +32,7 @@ fn assert_in_order(screen: &str, texts: &[&str]) {
     }
 }
 
-#[ignore_without("terminal", "sandbox")]
+#[needs("terminal", "sandbox")]
 #[test]
 fn hello_db_fits_into_24_lines_on_wide_and_narrow_terminals() {
     for columns in [80, 40, 24] {
@@ -65,7 +65,7 @@ fn hello_db_fits_into_24_lines_on_wide_and_narrow_terminals() {
     }
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn last_lines_show_while_the_step_runs_and_then_disappear() {
     for columns in [100, 30] {
@@ -89,7 +89,7 @@ fn last_lines_show_while_the_step_runs_and_then_disappear() {
     }
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn failed_step_keeps_its_output_and_cause_and_warnings_stay() {
     let steps = "- converge db web
@@ -120,7 +120,7 @@ fn failed_step_keeps_its_output_and_cause_and_warnings_stay() {
     );
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn flood_of_a_failed_step_is_cut() {
     let screen = screen(
@@ -131,7 +131,7 @@ fn flood_of_a_failed_step_is_cut() {
     assert_in_order(&screen, &["FAILED 1", "earlier lines", "4001\n", "5000\n"]);
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn failed_creation_keeps_its_output() {
     let head = format!("{HEAD}\nlifecycle: {{post_create: 'echo hook-$((1+1)); false'}}");
@@ -142,7 +142,7 @@ fn failed_creation_keeps_its_output() {
     );
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn concurrent_clusters_are_named_and_weak_passes_stay() {
     let project = cluster(HEAD, "- converge db\n- {step: exec all, command: 'true'}");
@@ -163,7 +163,7 @@ fn concurrent_clusters_are_named_and_weak_passes_stay() {
     assert_in_order(&screen, &["ok [other] 1 converge db", "no test was run"]);
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn options_build_servers_and_single_instances_keep_all_lines() {
     let project = || cluster(HEAD, "- converge db web");

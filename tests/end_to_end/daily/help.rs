@@ -3,7 +3,7 @@
 use banquet_core::matrix::actions::Form;
 
 use super::{GATE, case, cluster, edit};
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const HEAD: &str = r#"driver: sandbox
 provisioner:
@@ -40,7 +40,6 @@ const NOT_RUN: [&str; 7] = [
 const PARTS: usize = 4;
 
 fn assert_examples_pass(part: usize) {
-    require("root");
     let forms = Form::all()
         .filter(|form| (form.is_line() || form.is_key()) && !NOT_RUN.contains(&form.word));
     let mut failures = Vec::new();
@@ -59,38 +58,38 @@ fn assert_examples_pass(part: usize) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+#[needs("curl", "pgrep", "python3", "root", "sandbox")]
 #[test]
-#[ignore = "needs curl, pgrep, python3, root, sandbox"]
 fn examples_of_steps_pass_the_gate_1() {
     assert_examples_pass(0);
 }
 
+#[needs("curl", "pgrep", "python3", "root", "sandbox")]
 #[test]
-#[ignore = "needs curl, pgrep, python3, root, sandbox"]
 fn examples_of_steps_pass_the_gate_2() {
     assert_examples_pass(1);
 }
 
+#[needs("curl", "pgrep", "python3", "root", "sandbox")]
 #[test]
-#[ignore = "needs curl, pgrep, python3, root, sandbox"]
 fn examples_of_steps_pass_the_gate_3() {
     assert_examples_pass(2);
 }
 
+#[needs("curl", "pgrep", "python3", "root", "sandbox")]
 #[test]
-#[ignore = "needs curl, pgrep, python3, root, sandbox"]
 fn examples_of_steps_pass_the_gate_4() {
     assert_examples_pass(3);
 }
 
+#[needs("curl", "python3", "sandbox")]
 #[test]
-#[ignore = "needs curl, python3, sandbox"]
 fn check_of_an_independent_survivor_passes() {
     let project = case("survivor-check");
     project.kitchen(GATE).succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn example_of_the_file_passes_the_gate() {
     let project = Project::new();

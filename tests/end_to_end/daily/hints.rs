@@ -1,7 +1,7 @@
 //! One hint is enough, and no key is dropped in silence.
 
 use super::{GATE, case, cluster, edit};
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const HEAD: &str =
     "driver: exec\nprovisioner: {name: shell, command: 'true'}\nsuites: [{name: web}, {name: db}]";
@@ -162,7 +162,7 @@ fn unknown_kind_of_system_is_named() {
     assert_only_hint(&Project::new().file("kitchen.yml", text), "`powershell`");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn command_that_reads_data_is_told_how_to_get_it() {
     let head = "driver: sandbox\nprovisioner: {name: shell, command: cat /tmp/kitchen/data/page}\nsuites: [{name: web}]";

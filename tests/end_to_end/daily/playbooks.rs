@@ -1,7 +1,7 @@
 //! Ordinary playbooks, with the real Ansible, and images with systemd.
 
 use super::{GATE, case, cluster, edit};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const HEAD: &str = "driver: sandbox
 provisioner:
@@ -23,13 +23,11 @@ fn asserting(conditions: &[&str]) -> String {
 }
 
 fn project(steps: &str) -> Project {
-    require("ansible");
-    require("root");
     cluster(HEAD, steps)
 }
 
+#[needs("ansible", "ip", "root", "sandbox")]
 #[test]
-#[ignore = "needs ansible, ip, root, sandbox"]
 fn facts_last_as_long_as_their_machine() {
     let known = [
         "hostvars[groups.db[0]].ansible_default_ipv4.address == kitchen_peers.db.address",
@@ -53,8 +51,8 @@ fn facts_last_as_long_as_their_machine() {
     project.kitchen("test --from 2").succeeds();
 }
 
+#[needs("ansible", "root", "sandbox")]
 #[test]
-#[ignore = "needs ansible, root, sandbox"]
 fn suite_is_a_group_without_changing_variables_or_roles() {
     let conditions = [
         "groups.db == ['db'] and groups.web == ['web'] and groups['cache-a'] == ['cache-a']",
@@ -72,17 +70,16 @@ fn suite_is_a_group_without_changing_variables_or_roles() {
         .prints_no("WARNING");
 }
 
+#[needs("ansible", "ip", "root", "sandbox")]
 #[test]
-#[ignore = "needs ansible, ip, root, sandbox"]
 fn sandbox_has_a_default_address() {
-    require("ansible");
     case("sandbox-has-no-default-address")
         .kitchen(GATE)
         .succeeds();
 }
 
+#[needs("bash", "ip", "sandbox")]
 #[test]
-#[ignore = "needs bash, ip, sandbox"]
 fn outside_addresses_fail_at_once_and_the_user_can_add_a_default_route() {
     let steps = "- step: exec web
   command: bash -c '</dev/tcp/192.0.2.1/80; </dev/udp/192.0.2.1/53; true' 2>&1 | grep -c 'connect. Network is unreachable'
@@ -93,10 +90,9 @@ fn outside_addresses_fail_at_once_and_the_user_can_add_a_default_route() {
         .succeeds();
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn failure_beside_an_idle_systemd_names_the_key_that_helps() {
-    require("docker-systemd");
     let project = case("no-hint-about-systemd");
     project
         .kitchen("converge")
@@ -121,10 +117,9 @@ fn failure_beside_an_idle_systemd_names_the_key_that_helps() {
     );
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn unit_with_the_hardening_of_debians_redis_starts() {
-    require("docker-systemd");
     let head = "driver: {name: docker, image: 'banquet/debian-systemd:1', systemd: true, cap_add: SYS_ADMIN, security_opt: apparmor=unconfined}\nsuites: [{name: db}]";
     let steps = r"- step: exec db
   command: |

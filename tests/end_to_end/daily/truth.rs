@@ -1,9 +1,9 @@
 //! Commands say which members, checks and settings they leave out.
 
 use super::{GATE, case, cluster, edit};
-use crate::support::ignore_without;
+use crate::support::needs;
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn all_that_leaves_out_a_suite_fails_the_gate_until_the_suites_are_listed() {
     let project = case("converge-all-leaves-out-a-suite");
@@ -30,7 +30,7 @@ fn all_that_leaves_out_a_suite_fails_the_gate_until_the_suites_are_listed() {
     project.kitchen(GATE).succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn test_of_a_member_gives_the_command_for_its_cluster() {
     case("gate-on-a-member-skips-the-cluster")
@@ -39,7 +39,7 @@ fn test_of_a_member_gives_the_command_for_its_cluster() {
         .prints("was not tested. Run `kitchen test shop-centos-7 --gate`");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn verify_without_any_of_its_checks_fails_and_says_how_to_run_them() {
     let project = case("verify-passes-without-its-checks");
@@ -53,7 +53,7 @@ fn verify_without_any_of_its_checks_fails_and_says_how_to_run_them() {
         .complains("does not contain \"hello\"");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn changed_settings_are_named_until_the_machine_is_renewed() {
     let project = case("changed-driver-is-not-mentioned");
@@ -81,7 +81,7 @@ fn changed_settings_are_named_until_the_machine_is_renewed() {
     project.kitchen("list").is_quiet();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn counted_suite_shares_its_files_and_two_clusters_run_it_at_once() {
     let head = "driver: sandbox
@@ -136,10 +136,9 @@ fn changed_dockerfile_is_named_until_the_machine_is_renewed() {
     project.kitchen("converge").succeeds().prints_no(message);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn death_of_a_service_that_an_exec_has_started_is_named() {
-    crate::support::require("sandbox");
     let note = "a stopped listening on 8080, which a command had opened";
     let run = |seconds: u32| {
         let steps = format!(

@@ -3,7 +3,7 @@
 use banquet_test_kit::repository;
 
 use super::{case, cluster};
-use crate::support::{Project, ignore_without, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const HEAD: &str = "
 provisioner: {name: shell, data_path: app, command: 'cd /tmp/kitchen/data; nohup python3 server.py >/dev/null 2>&1 &'}
@@ -29,7 +29,6 @@ const STEPS: &str = r#"
 const CONTAINERS: &str = "driver: {name: docker, image: 'banquet/debian-ssh:1', run_options: --sysctl net.ipv6.conf.lo.disable_ipv6=0}";
 
 fn with_server(plugins: &str) -> Project {
-    require("openssl");
     let project = cluster(&format!("{plugins}{HEAD}"), STEPS);
     project.copy_from(&repository().join("tests/data/daily/https"));
     let arguments = "req -x509 -newkey rsa:2048 -nodes -subj /CN=web -addext subjectAltName=DNS:web -keyout app/web.key -out app/web.pem";
@@ -50,20 +49,19 @@ fn assert_passes(project: &Project) {
         .prints_no("sesame");
 }
 
+#[needs("openssl", "python3", "sandbox")]
 #[test]
-#[ignore = "needs openssl, python3, sandbox"]
 fn from_sandboxes() {
     assert_passes(&with_server("driver: sandbox"));
 }
 
+#[needs("docker-ssh", "openssl")]
 #[test]
-#[ignore = "needs docker-ssh, openssl"]
 fn through_the_helper_of_an_engine() {
-    require("docker-ssh");
     assert_passes(&without_route(with_server(CONTAINERS), ""));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn user_and_query_are_not_parts_of_the_host() {
     for url in ["http://guest:guest@web:8080/", "http://web:8080?ready=1"] {
@@ -74,8 +72,8 @@ fn user_and_query_are_not_parts_of_the_host() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn https_fails_against_a_server_without_tls() {
     case("wait-misreads-ordinary-urls")
         .env("URL", "https://web:8080/")

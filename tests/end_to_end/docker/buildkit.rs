@@ -1,7 +1,7 @@
 //! Dockerfiles that need BuildKit.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, project_id, require};
+use crate::support::{Project, ask_docker, needs, project_id};
 
 fn project(keys: &str, lines: &str, check: &str) -> Project {
     let kitchen = format!(
@@ -29,10 +29,9 @@ fn count_images(project: &Project) -> usize {
         .count()
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn mounts_modes_and_platform_arguments_work() {
-    require("docker");
     let lines = "ARG TARGETARCH\n\
                  RUN --mount=type=tmpfs,target=/scratch --mount=type=secret,id=optional \
                  printf %s $TARGETARCH >/arch\n\
@@ -46,10 +45,9 @@ fn mounts_modes_and_platform_arguments_work() {
     assert_eq!(count_images(&project), 0);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn image_is_reused_and_a_rebuild_replaces_it() {
-    require("docker");
     let lines = "ARG TARGETOS\nRUN cat /proc/sys/kernel/random/uuid >/id; echo for-$TARGETOS\n\
                  FROM app\nRUN false";
     let project = project("build_target: app, use_cache: false", lines, "true");
@@ -69,10 +67,9 @@ fn image_is_reused_and_a_rebuild_replaces_it() {
     assert_eq!(count_images(&project), 0);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn mistakes_in_the_file_are_not_retried() {
-    require("docker");
     for (lines, reason) in [
         ("RUN --mount=type=tmpfs,target=/a exit 7", "exit code: 7"),
         ("RUN --nonsense true", "nonsense"),
@@ -87,10 +84,9 @@ fn mistakes_in_the_file_are_not_retried() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn heredoc_is_built_or_refused_by_an_old_engine() {
-    require("docker");
     let lines = "RUN cat <<EOF >/file\nFROM here\nEOF";
     let project = project("remove_images: true", lines, "grep -x FROM.here /file");
     let ran = project.kitchen("test --destroy=always");

@@ -4,7 +4,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, ask_docker, require};
+use crate::support::{Project, ask_docker, needs};
 
 const KITCHEN: &str = "
 driver: {name: docker, dockerfile: Dockerfile}
@@ -39,10 +39,9 @@ fn images(project: &Project) -> Vec<String> {
     out.lines().map(str::to_owned).collect()
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn members_share_one_build_and_a_superseded_image_goes_with_gc() {
-    require("docker");
     let project = project();
     let created = project.kitchen("create").succeeds();
     let builds = created.transcript().matches("building the image").count();
@@ -81,10 +80,9 @@ fn members_share_one_build_and_a_superseded_image_goes_with_gc() {
     assert_eq!(images(&project).len(), 0);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_kill_in_the_midst_of_a_build_leaves_nothing_that_gc_does_not_find() {
-    require("docker");
     let project = project();
     let building = "FROM banquet/busybox:1\nRUN touch /made\nRUN echo under''way; sleep 600\n";
     project.write("Dockerfile", building);
@@ -106,10 +104,9 @@ fn a_kill_in_the_midst_of_a_build_leaves_nothing_that_gc_does_not_find() {
         .prints("Nothing was left behind");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn destroy_removes_what_earlier_states_of_the_files_left_where_that_is_wanted() {
-    require("docker");
     let project = project();
     for greeting in ["one", "two"] {
         project.write("greeting", greeting);

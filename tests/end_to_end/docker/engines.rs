@@ -5,19 +5,13 @@ use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 
 use crate::support::{
-    Podman, Project, RemoteEngine, ask_docker, labelled, project_id, require, without_route,
+    Podman, Project, RemoteEngine, ask_docker, labelled, needs, project_id, without_route,
 };
 
 const FIXTURE: &str = "fixtures/any-engine";
 const DIRECT: &str = "are reached directly";
 const THROUGH_HELPER: &str = "are reached through a helper container";
 const SOCKET: &str = "/var/run/docker.sock";
-
-fn require_docker() {
-    require("root");
-    require("docker");
-    require("nftables");
-}
 
 fn assert_nothing_is_left(project: &Project) {
     let filter = format!("label=org.banquet.project={}", project_id(project.path()));
@@ -47,36 +41,24 @@ fn assert_right_verdicts_with_docker(project: &Project, path: &str) {
     assert_nothing_is_left(project);
 }
 
+#[needs("docker", "nftables", "ordinary-user", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
-fn local_engine_as_root() {
-    require_docker();
-    assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
-}
-
-#[test]
-#[ignore = "needs docker, nftables, ordinary-user, root"]
 fn local_engine_as_a_member_of_its_group() {
-    require_docker();
-    require("ordinary-user");
     let group = std::fs::metadata(SOCKET).unwrap().gid();
     let project = Project::copy_of(FIXTURE).as_ordinary_user().in_group(group);
     assert_right_verdicts_with_docker(&project, DIRECT);
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn no_route_to_the_containers() {
-    require_docker();
     let project = without_route(Project::copy_of(FIXTURE), "");
     assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
+#[needs("docker-debian", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker-debian, docker, nftables, root"]
 fn job_container_with_the_socket() {
-    require_docker();
-    require("docker-debian");
     let project = Project::copy_of(FIXTURE);
     let script = format!(
         r#"kitchen=$1; shift
@@ -88,31 +70,25 @@ fn job_container_with_the_socket() {
     project.kitchen("gc").succeeds().prints_no("banquet-trio");
 }
 
+#[needs("remote-engine", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs remote-engine, docker, nftables, root"]
 fn remote_engine_with_tls() {
-    require_docker();
-    require("remote-engine");
     let engine = RemoteEngine::tls();
     let project = Project::copy_of(FIXTURE).with_engine(&engine);
     assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
+#[needs("remote-engine", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs remote-engine, docker, nftables, root"]
 fn remote_engine_by_ssh() {
-    require_docker();
-    require("remote-engine");
     let engine = RemoteEngine::ssh();
     let project = Project::copy_of(FIXTURE).with_engine(&engine);
     assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
+#[needs("podman", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs podman, docker, nftables, root"]
 fn podman_with_and_without_a_route() {
-    require_docker();
-    require("podman");
     let podman = Podman::start();
     let list = "export DOCKER_HOST=$PODMAN; docker ps -aq; docker images -aq; docker network ls -q";
     let before = podman.shell(list);
@@ -122,10 +98,9 @@ fn podman_with_and_without_a_route() {
     assert_eq!(podman.shell(list), before);
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn an_answer_from_another_machine_at_the_address_is_not_a_route() {
-    require_docker();
     // The namespace answers for every address, as another engine with the same subnet would.
     let decoy = "ip route add local 0.0.0.0/0 dev lo";
     let project = without_route(Project::copy_of(FIXTURE), decoy);
@@ -147,10 +122,9 @@ multisuites:
     Project::new().file("kitchen.yml", &text)
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn multisuites_publish_on_the_loopback() {
-    require("docker");
     let published = |multisuites: &str| {
         let config = format!(
             "driver: {{name: docker, dockerfile: Dockerfile, ports: [80, '127.0.0.2::81'], forward: 82, \
@@ -214,10 +188,9 @@ fn is_cluster_network(name: &str) -> bool {
     name.starts_with("banquet-")
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn helper_stays_out_of_the_cluster_network_unless_the_host_is_forbidden() {
-    require_docker();
     assert_eq!(
         networks_of_helpers(pair("", WAIT_THEN_HOLD), |_| {}),
         ["host"]
@@ -231,10 +204,9 @@ fn helper_stays_out_of_the_cluster_network_unless_the_host_is_forbidden() {
     );
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn helper_joins_the_cluster_network_if_the_host_does_not_reach_it() {
-    require_docker();
     // Each member drops its answers to the gateway, which is the engine's machine.
     let driver = "cap_add: [NET_ADMIN]";
     let networks = networks_of_helpers(pair(driver, WAIT_THEN_HOLD), |project| {
@@ -250,10 +222,9 @@ fn helper_joins_the_cluster_network_if_the_host_does_not_reach_it() {
     );
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn a_published_port_without_a_listener_fails_the_wait() {
-    require_docker();
     let steps = "\n  - {step: wait web, port: 5432, timeout: 3s}\n  - converge app";
     let project = without_route(pair("ports: ['127.0.0.1::5432']", steps), "");
     let ran = project.kitchen("test --destroy=always").exits(10);
@@ -271,10 +242,9 @@ const LONG_HEARTBEAT: &str = "
       heartbeat: {http: 'http://web:8080/', every: 10ms, timeout: 20s}
     steps: [{step: run, command: 'echo beating$((1+1)); sleep 100'}]";
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn a_killed_helper_is_not_an_outage() {
-    require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
     let running = project.start("test --destroy=always").until("beating2");
     let name = helpers(&project).pop().unwrap();
@@ -286,10 +256,9 @@ fn a_killed_helper_is_not_an_outage() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
-    require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
     let running = project.start("test").until("beating2");
     let names = helpers(&project);
@@ -309,10 +278,9 @@ fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
-    require_docker();
     let driver = "run_command: [httpd, -f, -p, '8080', -h, /etc]";
     let steps = "
   - {step: wait web, port: 8080}
@@ -327,10 +295,9 @@ fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
     }
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
-    require_docker();
     let steps = "
   - converge web
   - during:
@@ -341,11 +308,9 @@ fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
     }
 }
 
+#[needs("curl", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs curl, docker, nftables, root"]
 fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
-    require_docker();
-    require("curl");
     let steps = "
   - converge web app
   - {step: exec web, command: echo up >/tmp/index.html}
@@ -359,10 +324,9 @@ fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
         .succeeds();
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn a_published_port_on_another_machine_is_not_an_outage() {
-    require_docker();
     let steps = "\n  - converge web app\n  - heartbeat: {tcp: 'localhost:PORT', count: 2}";
     let project = without_route(
         pair("ports: ['127.0.0.1::8080']", &steps.replace("PORT", "1")),
@@ -383,30 +347,9 @@ fn a_published_port_on_another_machine_is_not_an_outage() {
     );
 }
 
+#[needs("python3", "docker", "nftables", "root")]
 #[test]
-#[ignore = "needs curl, docker, nftables, root"]
-fn an_instance_without_a_cluster_has_its_ports() {
-    require_docker();
-    require("curl");
-    for (target, code) in [("{{instance.ports.8080}}", 0), ("$KITCHEN_ADDRESS:8080", 3)] {
-        let text = format!(
-            "driver: {{name: docker, image: 'banquet/busybox:1'}}
-provisioner: {{name: shell, command: httpd -p 8080 -h /etc}}
-verifier: {{name: shell, command: 'curl -f {target}/hostname'}}
-platforms: [{{name: linux}}]
-suites: [{{name: web}}]"
-        );
-        let project = without_route(Project::new().file("kitchen.yml", &text), "");
-        project.kitchen("test --destroy=always").exits(code);
-        assert_nothing_is_left(&project);
-    }
-}
-
-#[test]
-#[ignore = "needs python3, docker, nftables, root"]
 fn large_transfers_pass_through_the_helper_in_both_directions() {
-    require_docker();
-    require("python3");
     let client = "import socket, sys, threading, random
 host, port = sys.argv[1].split(':')
 data = random.Random(1).randbytes(8 << 20)
@@ -423,10 +366,9 @@ assert stream.makefile('rb').read() == data
         .succeeds();
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn the_helper_sets_the_same_rules_as_nft() {
-    require_docker();
     let steps = "
   - {step: drop web, percent: 12.5}
   - {step: drop app > web, percent: 100}
@@ -495,37 +437,61 @@ fn rules_of_web(project: &Project) -> String {
         .into_owned()
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn peers_are_written_for_an_image_with_another_user() {
-    require_docker();
     let steps = "\n  - {step: exec app web, command: 'id -u | grep 1500 && grep web /etc/hosts $KITCHEN_PEERS_FILE'}";
     let ran = pair("run_options: --user 1500", steps).kitchen("test --destroy=always");
     ran.succeeds().prints("/etc/hosts:").prints("peers.json:");
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn names_resolve_in_a_read_only_container() {
-    require_docker();
     let steps = "\n  - {step: exec app web, command: grep app-linux /etc/hosts}";
     let ran = pair("run_options: --read-only", steps).kitchen("test --destroy=always");
     ran.succeeds().prints("the container is read-only");
 }
 
-#[test]
-#[ignore = "needs docker, nftables, root"]
-fn an_image_without_a_shell_gets_its_peers_and_faults() {
-    require_docker();
-    let dockerfile = "FROM banquet/busybox:1 AS tools\nFROM scratch\n\
+mod smoke {
+    use super::*;
+
+    #[needs("docker", "nftables", "root")]
+    #[test]
+    fn an_image_without_a_shell_gets_its_peers_and_faults() {
+        let dockerfile = "FROM banquet/busybox:1 AS tools\nFROM scratch\n\
                       COPY --from=tools /bin/busybox /httpd\nUSER 1500\n";
-    let driver = "dockerfile: Dockerfile, remove_images: true, run_command: [/httpd, -f, -p, '8080', -h, /etc]";
-    let steps = "
+        let driver = "dockerfile: Dockerfile, remove_images: true, run_command: [/httpd, -f, -p, '8080', -h, /etc]";
+        let steps = "
   - {step: wait web, http: {url: ':8080/hosts', body: app-linux}}
   - {step: wait app, http: {url: 'http://web:8080/kitchen/peers.json', body: app-linux}}
   - partition web | app
   - {heartbeat: {tcp: 'web:8080', from: app, count: 1, timeout: 300ms}, expect_failure: true}";
-    let project = without_route(pair(driver, steps).file("Dockerfile", dockerfile), "");
-    project.kitchen("test --destroy=always").succeeds();
-    assert_nothing_is_left(&project);
+        let project = without_route(pair(driver, steps).file("Dockerfile", dockerfile), "");
+        project.kitchen("test --destroy=always").succeeds();
+        assert_nothing_is_left(&project);
+    }
+
+    #[needs("curl", "docker", "nftables", "root")]
+    #[test]
+    fn an_instance_without_a_cluster_has_its_ports() {
+        for (target, code) in [("{{instance.ports.8080}}", 0), ("$KITCHEN_ADDRESS:8080", 3)] {
+            let text = format!(
+                "driver: {{name: docker, image: 'banquet/busybox:1'}}
+provisioner: {{name: shell, command: httpd -p 8080 -h /etc}}
+verifier: {{name: shell, command: 'curl -f {target}/hostname'}}
+platforms: [{{name: linux}}]
+suites: [{{name: web}}]"
+            );
+            let project = without_route(Project::new().file("kitchen.yml", &text), "");
+            project.kitchen("test --destroy=always").exits(code);
+            assert_nothing_is_left(&project);
+        }
+    }
+
+    #[needs("docker", "nftables", "root")]
+    #[test]
+    fn local_engine_as_root() {
+        assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
+    }
 }

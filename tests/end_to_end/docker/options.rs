@@ -4,7 +4,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, ask_docker, labelled, project_id, require};
+use crate::support::{Project, ask_docker, labelled, needs, project_id};
 
 const BUSYBOX: &str =
     "driver: {name: docker, image: 'banquet/busybox:1'}\nplatforms: [{name: linux}]\n";
@@ -42,10 +42,9 @@ fn network(slot: u32) -> (String, Removal) {
     )
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn values_are_expanded_as_by_a_shell() {
-    require("docker");
     let suites = r#"
 suites:
 - name: a
@@ -80,10 +79,9 @@ fn validate_refuses_a_command_substitution_and_shows_the_erb() {
     );
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_container_joins_several_networks_with_fixed_addresses() {
-    require("docker");
     let ((front, _front), (back, _back)) = (network(0), network(1));
     let (first, second) = (format!("{}.20", subnet(0)), format!("{}.30", subnet(1)));
     let options = format!("--net {front} --ip {first} --network name={back},ip={second}");
@@ -99,10 +97,9 @@ fn a_container_joins_several_networks_with_fixed_addresses() {
     assert!(project.read(".kitchen/a-linux.yml").contains(&first));
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn links_and_fixed_addresses_work_in_a_cluster() {
-    require("docker");
     let outside = format!("banquet-test-{}-outside", std::process::id());
     let _removal = Removal(vec!["rm".into(), "--force".into(), outside.clone()]);
     ask_docker(&[
@@ -134,10 +131,9 @@ multisuites:
     assert_eq!(labelled(&project), Vec::<String>::new());
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn dokken_instances_find_each_other_without_a_cluster() {
-    require("docker");
     let project = Project::new().file(
         "kitchen.yml",
         "
@@ -179,8 +175,8 @@ platforms: [{name: linux}]
 suites: [{name: a, driver: {network: [[private_network, {ip: 192.0.2.20}]]}}]
 ";
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_key_of_the_replaced_driver_is_ignored() {
     let local = "driver: {name: docker, image: 'banquet/busybox:1'}";
     let project = Project::new()
@@ -191,7 +187,6 @@ fn a_key_of_the_replaced_driver_is_ignored() {
         .kitchen("diagnose")
         .succeeds()
         .prints("private_network");
-    require("docker");
     project.kitchen("create").succeeds();
 }
 

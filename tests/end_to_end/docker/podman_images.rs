@@ -1,7 +1,7 @@
 //! Images, volumes and snapshots on a real Podman.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Podman, Project, require};
+use crate::support::{Podman, Project, needs};
 
 fn project(podman: &Podman, driver: &str, check: &str) -> Project {
     let kitchen = format!(
@@ -13,12 +13,9 @@ fn project(podman: &Podman, driver: &str, check: &str) -> Project {
     project.file("kitchen.yml", &kitchen)
 }
 
+#[needs("docker", "podman", "root")]
 #[test]
-#[ignore = "needs docker, podman, root"]
 fn dokken_has_chef() {
-    require("docker");
-    require("root");
-    require("podman");
     let podman = Podman::start();
     // Like a real image with Chef, it need not have any command.
     podman.shell(
@@ -33,12 +30,9 @@ fn dokken_has_chef() {
     assert_eq!(podman.shell("docker -H $PODMAN ps -aq"), "");
 }
 
+#[needs("docker", "podman", "root")]
 #[test]
-#[ignore = "needs docker, podman, root"]
 fn gc_removes_lost_snapshots_and_built_images() {
-    require("docker");
-    require("root");
-    require("podman");
     let podman = Podman::start();
     let list = "docker -H $PODMAN images --all --quiet";
     let before = podman.shell(list);

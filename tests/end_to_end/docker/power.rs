@@ -1,7 +1,7 @@
 //! The ways in which the driver `docker` ends and starts containers.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Podman, Project, ask_docker, labelled, require, without_route};
+use crate::support::{Podman, Project, ask_docker, labelled, needs, without_route};
 
 /// `keys` are those of the driver of `db`. `steps` has one step in each line.
 fn project(keys: &str, steps: &str) -> Project {
@@ -34,11 +34,9 @@ fn with_all_faults() -> Project {
     project(keys, steps)
 }
 
+#[needs("docker", "root")]
 #[test]
-#[ignore = "needs docker, root"]
 fn container_crashes_dies_silently_moves_and_is_recreated() {
-    require("docker");
-    require("root");
     for project in [with_all_faults(), without_route(with_all_faults(), "")] {
         let ran = project
             .kitchen("test")
@@ -56,10 +54,9 @@ fn container_crashes_dies_silently_moves_and_is_recreated() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn peers_learn_a_new_address_after_a_crash() {
-    require("docker");
     let project = project(
         "",
         "create app\n{step: reboot db, new_address: true}\nsleep 600s",
@@ -74,12 +71,9 @@ fn peers_learn_a_new_address_after_a_crash() {
         .succeeds();
 }
 
+#[needs("docker", "podman", "root")]
 #[test]
-#[ignore = "needs docker, podman, root"]
 fn podman_has_the_same_faults() {
-    require("docker");
-    require("root");
-    require("podman");
     let podman = Podman::start();
     let project = with_all_faults()
         .env("DOCKER_HOST", &podman.host())
@@ -94,10 +88,9 @@ fn podman_has_the_same_faults() {
     );
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn stop_gives_background_services_their_grace_period() {
-    require("docker");
     let steps = "
         {step: exec db, command: \"setsid sh -c 'trap \\\"sleep 0.2; touch /flushed; exit\\\" TERM; touch /up; while :; do sleep 1; done' >/dev/null 2>&1 &\"}
         {step: wait db, file: /up}
@@ -113,10 +106,9 @@ fn stop_gives_background_services_their_grace_period() {
         .complains("httpd");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn start_replaces_the_network_of_an_interrupted_silent_kill() {
-    require("docker");
     let project = project(
         "cap_add: NET_ADMIN",
         "create app\n{step: exec db, command: ip link set eth0 down}",
@@ -133,10 +125,9 @@ fn start_replaces_the_network_of_an_interrupted_silent_kill() {
         .succeeds();
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
-    require("docker");
     let steps = "{step: recreate db, anonymous_volumes: keep}\n{step: exec db, command: grep /_data /proc/self/mountinfo}";
     let project = project("volume: /data", steps);
     let ran = project.kitchen("test --destroy=never").succeeds();
@@ -154,11 +145,9 @@ fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
     assert_eq!(count(), 0);
 }
 
+#[needs("docker", "root")]
 #[test]
-#[ignore = "needs docker, root"]
 fn second_restart_under_a_network_fault_gives_a_warning() {
-    require("docker");
-    require("root");
     let steps = "
         {step: drop db, percent: 1}
         {step: kill db, process: true, for: 4s}";

@@ -2,7 +2,7 @@
 //! has the packages in apt's cache.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, labelled, project_id, require};
+use crate::support::{Project, ask_docker, labelled, needs, project_id};
 
 /// A project whose built images are removed with it.
 struct Building(Project);
@@ -48,10 +48,9 @@ suites:
   provisioner: {name: shell, command: 'test -n "$SSH_CONNECTION"', sudo: false}
 "#;
 
+#[needs("docker-packages")]
 #[test]
-#[ignore = "needs docker-packages"]
 fn a_test_kitchen_project_gets_a_user_sudo_and_sshd_from_a_cached_image() {
-    require("docker-packages");
     let building = Building::new(PREPARED);
     let project = &building.0;
     project
@@ -89,10 +88,9 @@ fn busybox(keys: &str) -> String {
     )
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_failed_default_preparation_warns_and_leaves_nothing() {
-    require("docker");
     let building = Building::new(&busybox(""));
     let created = building.0.kitchen("create").succeeds();
     let created = created.prints("warning: preparing the image banquet/busybox:1 failed");
@@ -105,10 +103,9 @@ fn a_failed_default_preparation_warns_and_leaves_nothing() {
     assert_eq!(building.images(), Vec::<String>::new());
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_failed_explicit_preparation_is_an_error() {
-    require("docker");
     let building = Building::new(&busybox("prepare: true"));
     let created = building
         .0
@@ -146,12 +143,14 @@ fn plan_shows_the_default_and_migrate_writes_it() {
     );
 }
 
-#[test]
-#[ignore = "needs docker"]
-fn docker_cli_builds_from_its_own_keys() {
-    require("docker");
-    let building = Building::new(
-        "
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn docker_cli_builds_from_its_own_keys() {
+        let building = Building::new(
+            "
 driver:
   name: docker_cli
   image: banquet/busybox:1
@@ -167,9 +166,10 @@ suites:
 - name: template
   driver: {dockerfile: Dockerfile, dockerfile_vars: {colour: green}}
 ",
-    );
-    let template = "FROM <%= config[:image] %>\nRUN echo <%= @colour %> >/built\n";
-    building.0.write("Dockerfile", template);
-    building.0.kitchen("validate --strict").succeeds();
-    building.0.kitchen("test").succeeds();
+        );
+        let template = "FROM <%= config[:image] %>\nRUN echo <%= @colour %> >/built\n";
+        building.0.write("Dockerfile", template);
+        building.0.kitchen("validate --strict").succeeds();
+        building.0.kitchen("test").succeeds();
+    }
 }

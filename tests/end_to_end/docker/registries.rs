@@ -2,7 +2,7 @@
 #![cfg(target_os = "linux")]
 
 use crate::support::registry::{FOREIGN, NATIVE, Registry};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn project_with_config(config: &str) -> Project {
     let project = Project::new().file("home/docker/config.json", config);
@@ -24,11 +24,9 @@ fn configure(project: &Project, platforms: &[(&str, &str)]) {
     project.write("kitchen.yml", &text);
 }
 
+#[needs("docker", "registry")]
 #[test]
-#[ignore = "needs docker, registry"]
 fn password_with_special_characters_works_for_pulls_and_both_builders() {
-    require("docker");
-    require("registry");
     let registry = Registry::start();
     let image = registry.image();
     let project = project_with_config(&registry.client_config())
@@ -55,11 +53,9 @@ fn password_with_special_characters_works_for_pulls_and_both_builders() {
     assert!(refused.contains("no basic auth credentials"), "{refused}");
 }
 
+#[needs("docker", "registry")]
 #[test]
-#[ignore = "needs docker, registry"]
 fn each_instance_gets_its_own_platform_of_one_tag() {
-    require("docker");
-    require("registry");
     let registry = Registry::start();
     let project = project_with_config(&registry.client_config());
     let plain = format!("image: '{}'", registry.image());
@@ -89,10 +85,9 @@ fn each_instance_gets_its_own_platform_of_one_tag() {
     project.kitchen("test --destroy=always -c 3").succeeds();
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn proxies_of_the_docker_configuration_are_defaults_for_containers_and_builds() {
-    require("docker");
     let config = r#"{"auths": null, "proxies": {"default": {
         "httpProxy": "http://127.0.0.1:1", "httpsProxy": "http://127.0.0.1:2"}}}"#;
     let dockerfile = "FROM banquet/busybox:1\nRUN echo $HTTP_PROXY $https_proxy >/seen\n";

@@ -3,15 +3,9 @@
 
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, Ran, RemoteEngine, labelled, require, send_signal};
+use crate::support::{Project, Ran, RemoteEngine, labelled, needs, send_signal};
 
 const BUSYBOX: &str = "banquet/busybox:1";
-
-fn require_tools() {
-    require("root");
-    require("docker");
-    require("remote-engine");
-}
 
 /// A cluster whose member `web` serves HTTP after its converge.
 fn cluster(driver: &str, steps: &str) -> Project {
@@ -57,10 +51,9 @@ fn wait_until_logged_out(engine: &RemoteEngine) {
     }
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn a_whole_test_over_ssh_needs_one_login() {
-    require_tools();
     // Without forwarding, each connection is a `docker system dial-stdio`.
     for settings in ["", "DisableForwarding yes"] {
         let engine = RemoteEngine::ssh_with(settings);
@@ -73,11 +66,9 @@ fn a_whole_test_over_ssh_needs_one_login() {
     }
 }
 
+#[needs("docker", "remote-engine", "root", "terminal")]
 #[test]
-#[ignore = "needs docker, remote-engine, root, terminal"]
 fn a_context_names_an_ssh_alias_and_a_socket() {
-    require_tools();
-    require("terminal");
     let engine = RemoteEngine::ssh();
     engine.shell(
         "printf 'Host lab\nHostName 127.0.0.1\nPort 2222\n' >> ssh_config
@@ -97,11 +88,9 @@ fn a_context_names_an_ssh_alias_and_a_socket() {
     assert!(!project.has(".kitchen/tmp"));
 }
 
+#[needs("testinfra", "docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs testinfra, docker, remote-engine, root"]
 fn tools_reach_the_container_on_a_remote_engine() {
-    require_tools();
-    require("testinfra");
     for engine in [RemoteEngine::ssh(), RemoteEngine::tls()] {
         let text = format!(
             "driver: {{name: docker, image: '{BUSYBOX}'}}\nverifier: testinfra\n\
@@ -121,10 +110,9 @@ fn tools_reach_the_container_on_a_remote_engine() {
     }
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn a_refused_login_shows_the_message_of_ssh() {
-    require_tools();
     let engine = RemoteEngine::ssh_with("PubkeyAuthentication no");
     let project = cluster("", ORDINARY_STEPS).with_engine(&engine);
     let ran = project.kitchen("create").exits(20);
@@ -132,10 +120,9 @@ fn a_refused_login_shows_the_message_of_ssh() {
     assert_says(&ran, "add your key to the agent");
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn a_killed_kitchen_leaves_no_ssh_connection() {
-    require_tools();
     let engine = RemoteEngine::ssh();
     let project = cluster("", ENDLESS_STEP).with_engine(&engine);
     project.start("test").until("begun").signal("KILL").wait();
@@ -145,10 +132,9 @@ fn a_killed_kitchen_leaves_no_ssh_connection() {
     assert!(!project.has(".kitchen/tmp"));
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
-    require_tools();
     for signal in ["KILL", "STOP"] {
         let engine = RemoteEngine::ssh();
         engine.shell("echo ServerAliveCountMax 1 >> ssh_config");
@@ -161,10 +147,9 @@ fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
     }
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn tls_works_and_explains_wrong_certificates() {
-    require_tools();
     let (engine, stranger) = (RemoteEngine::tls(), RemoteEngine::tls());
     let project = cluster("", ORDINARY_STEPS).with_engine(&engine);
     project.kitchen("test").succeeds().prints("50000");
@@ -176,10 +161,9 @@ fn tls_works_and_explains_wrong_certificates() {
     assert_says(&ran, "ca.pem must have signed");
 }
 
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn an_engine_restart_is_not_an_outage_and_leaves_nothing() {
-    require_tools();
     let mut engine = RemoteEngine::private(&[BUSYBOX], "");
     let heartbeat = "  - converge web
   - during: {heartbeat: {http: 'http://{{peers.web.address}}:8080/hostname', every: 50ms}}
@@ -210,10 +194,9 @@ fn an_engine_restart_is_not_an_outage_and_leaves_nothing() {
     assert_says(&running.wait().exits(20), "restarted");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_first_process_that_exits_is_not_blamed_on_the_engine() {
-    require("docker");
     let driver = "run_command: [sh, -c, 'until [ -e /stop ]; do sleep 0.1; done; sleep 1']";
     let steps = "  - {step: exec web, command: touch /stop}
   - {step: wait web, port: 9, timeout: 3s}
@@ -231,11 +214,9 @@ fn with_hidden_files(mount: &str) -> Project {
     project.behind(["unshare", "-m", "sh", "-c", script, "sh"])
 }
 
+#[needs("docker", "root")]
 #[test]
-#[ignore = "needs docker, root"]
 fn a_mount_of_files_that_the_engine_lacks_is_refused() {
-    require("root");
-    require("docker");
     for mount in [
         "volume: './hidden/files:/files:ro'",
         "mount: 'type=bind,src=./hidden/files,dst=/files'",
@@ -253,10 +234,9 @@ fn a_mount_of_files_that_the_engine_lacks_is_refused() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_source_that_is_missing_everywhere_is_still_created() {
-    require("docker");
     let steps = "  - {step: exec web, command: 'cp /in/a /out/a && ! touch /in/b'}\n";
     let project = cluster("volume: ['./in:/in:ro', './out:/out']", steps).file("in/a", "text");
     project.kitchen("test").succeeds();
@@ -274,21 +254,18 @@ fn systemd_project(image: &str, driver: &str) -> Project {
 const SYSTEMD: &str = "banquet/debian-systemd:1";
 const RUN_A_UNIT: &str = "exec -c 'systemd-run --wait --pipe cat /proc/self/cgroup'";
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn systemd_boots_with_one_key() {
-    require("docker-systemd");
     let project = systemd_project(SYSTEMD, "systemd: true");
     project.kitchen("create").succeeds();
     let ran = project.kitchen(RUN_A_UNIT);
     ran.succeeds().prints("/system.slice/run-");
 }
 
+#[needs("docker", "docker-systemd")]
 #[test]
-#[ignore = "needs docker, docker-systemd"]
 fn a_first_process_that_dies_in_the_boot_shows_its_output() {
-    require("docker");
-    require("docker-systemd");
     let ran = systemd_project(BUSYBOX, "systemd: true").kitchen("create");
     assert_says(&ran.exits(20), "systemd is not installed in the image");
     let ran = systemd_project(SYSTEMD, "run_command: /sbin/init, tty: true").kitchen("create");
@@ -298,10 +275,9 @@ fn a_first_process_that_dies_in_the_boot_shows_its_output() {
 
 /// The engine is real and sees only the cgroup v2 hierarchy. The first process is a stand-in that
 /// creates a cgroup as systemd does, because copying an image with systemd takes half a minute.
+#[needs("docker", "remote-engine", "root")]
 #[test]
-#[ignore = "needs docker, remote-engine, root"]
 fn the_first_process_can_write_its_cgroup_v2() {
-    require_tools();
     let mounts = "umount -l /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup";
     let engine = RemoteEngine::private(&[BUSYBOX], mounts);
     assert_eq!(engine.shell("docker info -f '{{.CgroupVersion}}'"), "2");

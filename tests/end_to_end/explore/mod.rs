@@ -1,19 +1,20 @@
-//! `kitchen explore` on sandboxes. `compose::explore` has the tests with Compose.
+//! `kitchen explore` on sandboxes. `compose` has the tests with Compose.
 #![cfg(target_os = "linux")]
 
+mod compose;
 mod upgrade;
 mod work;
 
 use banquet_test_kit::chromium::Chromium;
 use serde_json::{Value, json};
 
-use crate::support::{Project, ignore_without, is_junit, processes, require};
+use crate::support::{Project, is_junit, needs, processes};
 
 fn fixture() -> Project {
     Project::copy_of("fixtures/explore")
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     let project = fixture();
@@ -53,10 +54,9 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
         .succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn copies_run_side_by_side_and_an_interruption_removes_them() {
-    require("sandbox");
     let project = fixture().env("FIXED", "1");
     let running = project.start("explore -c 2").until("[2/");
     assert!(project.has(".kitchen/web-host-x1.yml"));
@@ -79,10 +79,9 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
         .prints("The code has changed (the kitchen file)");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn copies_of_a_killed_exploration_are_listed_and_removed() {
-    require("sandbox");
     for (removal, code) in [("destroy", 0), ("gc --yes", 0), ("explore --budget 1s", 3)] {
         let project = fixture().env("FIXED", "1");
         let running = project.start("explore -c 2").until("[2/");
@@ -94,10 +93,9 @@ fn copies_of_a_killed_exploration_are_listed_and_removed() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn reproducer_has_no_secret_and_still_runs() {
-    require("sandbox");
     let seed =
         "#!/bin/sh\n[ \"$1\" = \"$API_TOKEN\" ] && [ \"$2\" = 'db://ann:battery-staple@db' ]\n";
     let settings = "explore: {prepare: PGPASSWORD=battery-staple ./seed <%= ENV['API_TOKEN'] %> db://ann:battery-staple@db}";
@@ -135,10 +133,9 @@ fn reproducer_has_no_secret_and_still_runs() {
         .succeeds();
 }
 
+#[needs("xmllint", "sandbox")]
 #[test]
-#[ignore = "needs xmllint, sandbox"]
 fn parts_are_merged_into_one_report() {
-    require("sandbox");
     let parts = [1, 2].map(|number| {
         let project = fixture();
         project
@@ -161,10 +158,9 @@ fn parts_are_merged_into_one_report() {
         .prints("missing shard: 2/2");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn check_that_never_reaches_the_cluster_is_refused() {
-    require("sandbox");
     fixture()
         .kitchen("explore --check true")
         .exits(3)
@@ -209,11 +205,9 @@ fn wrong_input_is_refused_before_anything_starts() {
         .complains("--yes");
 }
 
+#[needs("chromium", "sandbox")]
 #[test]
-#[ignore = "needs chromium, sandbox"]
 fn cell_of_the_report_opens_its_timeline() {
-    require("sandbox");
-    require("chromium");
     let project = fixture().env("API_TOKEN", "correct-horse");
     project.write(
         "check",
@@ -253,7 +247,7 @@ fn cell_of_the_report_opens_its_timeline() {
     assert_ne!(page.eval(&visible(".trial .outage")), json!([]));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn results_of_a_newer_kitchen_are_not_replaced() {
     let newer = r#"{"format": 99}"#;

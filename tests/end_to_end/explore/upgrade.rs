@@ -3,7 +3,7 @@
 use banquet_test_kit::repository;
 use serde_json::{Value, json};
 
-use crate::support::{Project, ignore_without, is_junit, processes, require};
+use crate::support::{Project, is_junit, needs, processes};
 
 fn fixture() -> Project {
     Project::copy_of("fixtures/release")
@@ -17,7 +17,7 @@ fn git(project: &Project, arguments: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     let project = fixture();
@@ -40,10 +40,9 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     project.env("FIXED", "1").kitchen("test --gate").succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn failed_rollback_is_a_finding_unless_it_is_accepted_or_its_rule_is_off() {
-    require("sandbox");
     let project = fixture().env("FIXED", "1");
     let command = "explore --upgrade-from v1 --gate --html page.html --junit junit.xml";
     project
@@ -79,10 +78,9 @@ fn failed_rollback_is_a_finding_unless_it_is_accepted_or_its_rule_is_off() {
         .prints("the rule `rolls-back` is off");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn release_that_fails_when_fresh_is_named_and_ends_the_exploration() {
-    require("sandbox");
     for (file, release) in [
         ("app/install", "the new release"),
         ("v1/app/install", "the old release `v1`"),
@@ -96,11 +94,9 @@ fn release_that_fails_when_fresh_is_named_and_ends_the_exploration() {
     }
 }
 
+#[needs("time", "git", "sandbox")]
 #[test]
-#[ignore = "slow, needs git, sandbox"]
 fn wrong_release_or_an_interruption_leaves_nothing() {
-    require("git");
-    require("sandbox");
     let project = fixture().file(".gitignore", ".kitchen\n");
     for arguments in ["init -q", "add .", "commit -qm first", "tag first"] {
         git(&project, arguments);
@@ -133,11 +129,9 @@ fn wrong_release_or_an_interruption_leaves_nothing() {
     }
 }
 
+#[needs("git", "sandbox")]
 #[test]
-#[ignore = "needs git, sandbox"]
 fn gc_with_an_age_removes_only_a_checkout_that_is_older() {
-    require("git");
-    require("sandbox");
     let config = "
 driver: {name: sandbox}
 provisioner: {name: shell, command: 'true'}
@@ -160,12 +154,9 @@ multisuites: [{name: shop, release: first, steps: [converge db]}]";
     assert!(!project.has(".kitchen/releases"));
 }
 
+#[needs("ansible", "docker", "docker-ansible", "git")]
 #[test]
-#[ignore = "needs ansible, docker, docker-ansible, git"]
 fn playbook_that_moves_its_data_without_a_migration_is_found() {
-    for need in ["ansible", "docker", "docker-ansible", "git"] {
-        require(need);
-    }
     let config = "
 driver: {name: docker, image: 'banquet/debian-ansible:1', pull: never}
 provisioner: {name: ansible, extra_vars: {ansible_python_interpreter: /usr/bin/python3}}
@@ -208,11 +199,9 @@ explore: {rules: {recovers: 3s, rolls_back: false}}";
 }
 
 /// Jenkins itself does not run here: this runs the script of the stage.
+#[needs("git", "sandbox", "xmllint")]
 #[test]
-#[ignore = "needs git, sandbox, xmllint"]
 fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
-    require("git");
-    require("sandbox");
     let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
     let mut blocks = page.split("'''");
     let script = blocks
@@ -239,7 +228,7 @@ fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
     assert!(project.has("report-upgrade.html"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn secret_of_the_old_release_is_not_published() {
     let config = r#"

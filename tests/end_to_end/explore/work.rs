@@ -3,7 +3,7 @@
 use banquet_test_kit::find_processes;
 use serde_json::{Value, json};
 
-use crate::support::{Project, ignore_without, processes, project_id, require};
+use crate::support::{Project, needs, processes, project_id};
 
 const WRITE: &str = "perl ask {{peers.shop.ports.8080}} POST";
 const READ: &str = "perl ask {{peers.shop.ports.8080}} GET";
@@ -41,7 +41,7 @@ fn with_workload(keys: &str) -> Project {
         )
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
     let project = fixture();
@@ -188,8 +188,8 @@ mod slow {
     use super::*;
     use crate::support::taps::kill_thirty_sweeps;
 
+    #[needs("time")]
     #[test]
-    #[ignore = "slow"]
     fn read_may_print_a_million_ids() {
         let keys = "write: ./add, read: 'seq 1000000; sed 3d ids'";
         with_workload(keys)
@@ -198,10 +198,9 @@ mod slow {
             .prints("1 acknowledged write is lost");
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn page_ends_an_exploration_without_a_finding() {
-        require("sandbox");
         for page in ["head -n 100", "tail -n 8"] {
             let settings = format!("explore: {{read: '{READ} | {page}', budget: 10m}}");
             let project = fixture()
@@ -214,10 +213,9 @@ mod slow {
         }
     }
 
+    #[needs("time", "user-sandbox")]
     #[test]
-    #[ignore = "slow, needs user-sandbox"]
     fn all_faults_reach_their_messages_without_root() {
-        require("user-sandbox");
         let project = with_steps(&["sweep: {COMMANDS}"])
             .env("FIXED", "1")
             .as_ordinary_user();
@@ -229,10 +227,9 @@ mod slow {
             .prints_no("give up");
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn held_reply_makes_the_shop_charge_again() {
-        require("sandbox");
         let project = with_steps(&["sweep: {COMMANDS, faults: [hold], servers: bank}"]);
         project
             .kitchen("test")
@@ -240,10 +237,9 @@ mod slow {
             .prints("after a held reply at message 3");
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn reply_in_the_packet_that_closes_the_connection_is_cut() {
-        require("sandbox");
         let project = with_steps(&["sweep: {COMMANDS, faults: [cut], servers: bank}"]);
         // With MSG_MORE, the kernel keeps the reply until it sends the FIN.
         let bank = project.read("app/bank").replace(
@@ -260,10 +256,9 @@ mod slow {
             .prints("after a cut connection at message 3");
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn loss_in_an_upgrade_fails_although_it_does_not_repeat() {
-        require("sandbox");
         // Only the second cluster is unlucky. It is the first one that is upgraded.
         let config = r#"
 driver: sandbox
@@ -291,10 +286,9 @@ explore:
             .prints_in_order(&["UNSAFE", "Finding (keeps)", "It did not repeat"]);
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn sweep_that_reaches_nothing_fails_even_if_a_failure_is_expected() {
-        require("sandbox");
         let project = with_steps(&["{sweep: {COMMANDS, clients: bank}, expect_failure: true}"]);
         project
             .kitchen("test")
@@ -302,10 +296,9 @@ explore:
             .prints("has reached no message");
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn sweep_can_outlive_its_link() {
-        require("sandbox");
         let project = with_steps(&["sweep: {COMMANDS, servers: queue, or_all: true}"]);
         project
             .kitchen("test")
@@ -313,10 +306,9 @@ explore:
             .prints_in_order(&["all others are swept", "rule `once`"]);
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn cut_finds_a_bug_that_only_one_replica_has() {
-        require("sandbox");
         for broken in ["shop", "shop2"] {
             let write = "write: './either {{peers.shop.ports.8080}} {{peers.shop2.ports.8080}}'";
             let sweep = format!("sweep: {{{write}, read: '{READ}', servers: bank, faults: cut}}");
@@ -342,10 +334,9 @@ explore:
         }
     }
 
+    #[needs("time", "sandbox")]
     #[test]
-    #[ignore = "slow, needs sandbox"]
     fn writers_show_data_that_a_plain_fault_loses() {
-        require("sandbox");
         let project = fixture().env("FIXED", "1");
         project.write(
             "kitchen.yml",
@@ -365,10 +356,9 @@ explore:
             .prints("it was there earlier");
     }
 
+    #[needs("time", "sandbox", "root", "nftables", "nsenter")]
     #[test]
-    #[ignore = "slow, needs sandbox, root, nftables, nsenter"]
     fn thirty_kills_of_the_kitchen_leave_no_rule_and_no_held_packet() {
-        require("sandbox");
         let project = with_steps(&["sweep: {COMMANDS, faults: [hold, cut]}"]).env("FIXED", "1");
         project.kitchen("converge").succeeds();
         let members = find_processes(&format!("--project={}", project_id(project.path())));

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, ask_docker, labelled, require};
+use crate::support::{Project, ask_docker, labelled, needs};
 
 /// A network with IPv4 and IPv6, which is removed at the end of the test.
 struct DualStack {
@@ -64,10 +64,9 @@ fn reaches_none(member: &str, targets: &str) -> String {
     exec(member, &format!("! {{ {pings}; }} | grep 'bytes from'"))
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn faults_cover_ipv6_further_networks_and_added_addresses() {
-    require("docker");
     let network = DualStack::create();
     let DualStack { name, prefix } = &network;
     let keys = |host| format!("networks: ['name={name},ip6={prefix}{host}']");
@@ -101,11 +100,9 @@ fn faults_cover_ipv6_further_networks_and_added_addresses() {
         .succeeds();
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn partition_covers_addresses_that_were_added_to_sandboxes() {
-    require("sandbox");
-    require("nftables");
     let add = |member, host| {
         let device = "$(ip -o route get {{peers.c.address}} | sed 's/.* dev //; s/ .*//')";
         exec(
@@ -148,10 +145,9 @@ fn fault_on_a_shared_network_is_refused_by_the_plan() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn fault_towards_a_peer_on_the_hosts_network_is_refused() {
-    require("docker");
     let project = containers("", "network: host", "  - {step: drop a, percent: 100}\n");
     let ran = project.kitchen("test --destroy=always");
     ran.exits(3)

@@ -1,6 +1,6 @@
 //! Faults that machines feel: links of sandboxes and containers are cut, members freeze and go off.
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const SANDBOX: &str = "driver: sandbox
 provisioner: {name: shell, command: 'true'}
@@ -33,11 +33,9 @@ fn listen(member: &str) -> String {
     )
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
-    require("sandbox");
-    require("nftables");
     let steps = [
         listen("a"),
         listen("b"),
@@ -61,11 +59,9 @@ fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
 
 /// Each change is computed from the record when its turn comes: of two that are undone at the same
 /// moment neither puts back what the other has removed.
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
-    require("sandbox");
-    require("nftables");
     let steps = [
         listen("b"),
         listen("c"),
@@ -83,11 +79,9 @@ fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
 }
 
 /// The way of members that no words of the workstation lead into: the same script, on the member.
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_healed() {
-    require("sandbox");
-    require("nftables");
     let address = "{{peers.b.address}}";
     let cut = banquet_sdk::Links {
         cut: vec![std::net::Ipv4Addr::new(192, 0, 2, 77).into()],
@@ -125,11 +119,9 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
         .succeeds();
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn power_and_links_of_a_sandbox_survive_each_other() {
-    require("sandbox");
-    require("nftables");
     let steps = [
         "  - partition a | b\n".into(),
         "  - kill a\n  - start a\n".into(),
@@ -145,36 +137,39 @@ fn power_and_links_of_a_sandbox_survive_each_other() {
         .succeeds();
 }
 
-#[test]
-#[ignore = "needs docker"]
-fn containers_are_cut_off_frozen_and_switched() {
-    require("docker");
-    let driver = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}";
-    let listen =
-        |member: &str| format!("  - step: exec {member}\n    command: httpd -p 7 -h /etc\n");
-    let reach = |from: &str, to: &str, can: bool| {
-        format!(
-            "  - step: exec {from}\n    command: nc -w 2 {{{{peers.{to}.address}}}} 7 </dev/null\n    expect: {}\n",
-            u8::from(!can)
-        )
-    };
-    let steps = [
-        listen("a"),
-        "  - step: wait a\n    port: 7\n".into(),
-        reach("b", "a", true),
-        "  - partition a | b c\n".into(),
-        reach("b", "a", false),
-        "  - step: exec a\n    command: 'true'\n".into(),
-        "  - heal\n".into(),
-        reach("b", "a", true),
-        "  - kill a\n  - start a\n  - pause b\n  - stop b\n  - start b\n".into(),
-        listen("b"),
-        reach("c", "b", true),
-        "  - pause c\n".into(),
-    ];
-    let text = SANDBOX.replace("driver: sandbox", driver);
-    Project::new()
-        .file("kitchen.yml", &format!("{text}{}", steps.concat()))
-        .kitchen("test --destroy=always")
-        .succeeds();
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn containers_are_cut_off_frozen_and_switched() {
+        let driver = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}";
+        let listen =
+            |member: &str| format!("  - step: exec {member}\n    command: httpd -p 7 -h /etc\n");
+        let reach = |from: &str, to: &str, can: bool| {
+            format!(
+                "  - step: exec {from}\n    command: nc -w 2 {{{{peers.{to}.address}}}} 7 </dev/null\n    expect: {}\n",
+                u8::from(!can)
+            )
+        };
+        let steps = [
+            listen("a"),
+            "  - step: wait a\n    port: 7\n".into(),
+            reach("b", "a", true),
+            "  - partition a | b c\n".into(),
+            reach("b", "a", false),
+            "  - step: exec a\n    command: 'true'\n".into(),
+            "  - heal\n".into(),
+            reach("b", "a", true),
+            "  - kill a\n  - start a\n  - pause b\n  - stop b\n  - start b\n".into(),
+            listen("b"),
+            reach("c", "b", true),
+            "  - pause c\n".into(),
+        ];
+        let text = SANDBOX.replace("driver: sandbox", driver);
+        Project::new()
+            .file("kitchen.yml", &format!("{text}{}", steps.concat()))
+            .kitchen("test --destroy=always")
+            .succeeds();
+    }
 }

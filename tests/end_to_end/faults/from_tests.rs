@@ -4,7 +4,7 @@
 use serde_json::Value;
 
 use super::single_step::{SANDBOXES, in_force};
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const HEALED: &str = "  - {step: exec a, command: /srv/reach b, name: healed}\n";
 
@@ -83,11 +83,9 @@ fn last_subject(project: &Project) -> Value {
     serde_json::from_str::<Value>(&json).unwrap()["subjects"][0].take()
 }
 
+#[needs("testinfra", "sandbox")]
 #[test]
-#[ignore = "needs testinfra, sandbox"]
 fn pytest_sets_faults_that_end_with_the_verify() {
-    require("sandbox");
-    require("testinfra");
     let project = sandboxes("{name: shell, command: pytest --junitxml=out.xml, junit: out.xml}")
         .file("test_failover.py", PYTEST);
     project
@@ -108,11 +106,9 @@ fn pytest_sets_faults_that_end_with_the_verify() {
     assert!(project.read("report.html").contains("partition a | b"));
 }
 
+#[needs("bats", "sandbox")]
 #[test]
-#[ignore = "needs bats, sandbox"]
 fn bats_sets_faults_that_end_with_the_verify() {
-    require("sandbox");
-    require("bats");
     sandboxes("{name: shell, command: bats --tap failover.bats, tap: true}")
         .file("failover.bats", BATS)
         .kitchen("test --gate")
@@ -124,8 +120,8 @@ fn bats_sets_faults_that_end_with_the_verify() {
         ]);
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn faults_end_with_a_step_that_fails_times_out_or_is_cut_off() {
     let waiting = "{step: run, command: 'until test -e jammed; do sleep 0.1; done', timeout: 60s}";
     for (options, script) in [
@@ -214,12 +210,9 @@ fn machines_that_a_verify_has_changed_are_not_reused() {
     assert!(converges_again("step converge b"));
 }
 
+#[needs("nftables", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox, user-sandbox"]
 fn a_sandbox_of_an_ordinary_user_can_request_steps() {
-    require("sandbox");
-    require("user-sandbox");
-    require("nftables");
     let command = r#"kitchen step trio "partition a | b""#;
     sandboxes(&format!("{{name: shell, command: '{command}'}}"))
         .as_ordinary_user()
@@ -314,7 +307,7 @@ multisuites:
         .file("test.sh", script)
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn abandoned_recreate_is_finished_before_the_next_step() {
     let script = "touch hang
@@ -324,7 +317,7 @@ fn abandoned_recreate_is_finished_before_the_next_step() {
     recreated_sandbox(script).kitchen("test").succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn repeated_verify_that_recreates_its_member_is_the_last_action() {
     let project = recreated_sandbox("kitchen step app 'recreate web'");

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 /// A fixture that uses files of another one.
 fn fixture(name: &str) -> Project {
@@ -14,11 +14,9 @@ fn fixture(name: &str) -> Project {
     project
 }
 
+#[needs("pgrep", "sandbox")]
 #[test]
-#[ignore = "needs pgrep, sandbox"]
 fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
-    require("sandbox");
-    require("pgrep");
     fixture("heartbeat")
         .kitchen("test --gate careful --destroy=always")
         .succeeds()
@@ -26,7 +24,7 @@ fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
         .prints("Heartbeat: 200 sent, 200 answered, 0 lost");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_careless_balancer_fails_the_test_with_the_outage_and_its_fault() {
     let ran = fixture("heartbeat").kitchen("test careless --destroy=always");
@@ -36,10 +34,9 @@ fn a_careless_balancer_fails_the_test_with_the_outage_and_its_fault() {
         .complains("after `kill web1-careless`");
 }
 
+#[needs("docker-haproxy")]
 #[test]
-#[ignore = "needs docker-haproxy"]
 fn haproxy_loses_nothing_with_health_checks_and_something_without() {
-    require("docker-haproxy");
     let project = fixture("heartbeat-haproxy");
     project
         .kitchen("test --gate careful --destroy=always")
@@ -51,20 +48,18 @@ fn haproxy_loses_nothing_with_health_checks_and_something_without() {
         .complains("after `kill web1-careless`");
 }
 
+#[needs("docker-etcd")]
 #[test]
-#[ignore = "needs docker-etcd"]
 fn etcd_keeps_its_quorum_when_its_leader_is_cut_off() {
-    require("docker-etcd");
     fixture("quorum")
         .kitchen("test --gate --destroy=always")
         .succeeds()
         .prints("Healed: partition etcd1 | etcd2 etcd3");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn an_upgrade_and_a_downgrade_lose_nothing_and_are_idempotent() {
-    require("sandbox");
     let ran = fixture("upgrade")
         .kitchen("test --gate --destroy=always")
         .succeeds();
@@ -98,11 +93,9 @@ fn sandboxes(steps: &str) -> Project {
     Project::new().file("kitchen.yml", &format!("{SANDBOX}{steps}"))
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
-    require("sandbox");
-    require("nftables");
     let steps = |most: &str| {
         format!(
             "  - during:\n      heartbeat: {{from: b, tcp: 'a:7', every: 10ms, timeout: 100ms, max_outage: {most}}}\n    steps:\n    - sleep 200ms\n    - step: partition a | b\n      for: 300ms\n    - sleep 200ms\n"
@@ -118,10 +111,9 @@ fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
         .complains("after `partition a | b`");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn commands_are_asked_at_fixed_moments_too() {
-    require("sandbox");
     let beat =
         |what: &str| format!("  - heartbeat: {{{what}, every: 20ms, count: 10, timeout: 10s}}\n");
     let steps = [
@@ -141,10 +133,9 @@ fn commands_are_asked_at_fixed_moments_too() {
         .complains("exit code 3: broken");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_container_asks_and_sees_an_outage() {
-    require("docker");
     let driver = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}";
     let (head, _) = SANDBOX.split_once("  - step: exec a").expect("steps");
     let listen = "  - step: exec a\n    command: httpd -p 7 -h /etc\n  - step: wait a\n    port: 7\n  - converge b\n";
@@ -172,7 +163,7 @@ fn a_container_asks_and_sees_an_outage() {
     assert!(outages >= 3, "{}", ran.transcript());
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_heartbeat_to_a_name_that_does_not_resolve_says_so() {
     sandboxes("  - during:\n      heartbeat: {http: 'http://no-such-name.invalid/'}\n    steps: [sleep 600s]\n")

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use banquet_test_kit::find_processes;
 
 use crate::support::{
-    Project, Ran, ask_docker, labelled, processes, project_id, require, send_signal, without_route,
+    Project, Ran, ask_docker, labelled, needs, processes, project_id, send_signal, without_route,
 };
 
 const MEMBERS: &str = "
@@ -154,37 +154,31 @@ fn check_single_steps(cluster: &Cluster) {
     cluster.assert_nothing_is_left();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn single_steps_on_sandboxes() {
-    require("sandbox");
     check_single_steps(&Cluster::with_driver("sandbox", ""));
 }
 
+#[needs("time", "root", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs root, user-sandbox"]
 fn single_steps_on_sandboxes_of_an_ordinary_user() {
-    require("root");
-    require("user-sandbox");
     let mut cluster = Cluster::with_driver("sandbox", "");
     cluster.project = cluster.project.as_ordinary_user();
     check_single_steps(&cluster);
 }
 
+#[needs("docker-debian")]
 #[test]
-#[ignore = "needs docker-debian"]
 fn single_steps_on_containers_without_a_route() {
-    require("docker-debian");
     let mut cluster = Cluster::with_driver(DOCKER, "");
     cluster.project = without_route(cluster.project, "");
     check_single_steps(&cluster);
 }
 
+#[needs("compose", "docker-debian")]
 #[test]
-#[ignore = "needs compose, docker-debian"]
 fn single_steps_on_compose_services() {
-    require("compose");
-    require("docker-debian");
     let config = "compose: compose.yaml\nmultisuites: [{name: main, steps: [converge app db]}]";
     let project = Project::new()
         .file("compose.yaml", COMPOSE)
@@ -195,10 +189,9 @@ fn single_steps_on_compose_services() {
     });
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn a_delay_of_a_member_works_on_any_kernel() {
-    require("sandbox");
     let steps = format!(
         "{{step: delay db, by: 2s}}, {}, {}",
         connect(1, 124),
@@ -209,11 +202,9 @@ fn a_delay_of_a_member_works_on_any_kernel() {
     cluster.assert_nothing_is_left();
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn held_packets_outlast_other_faults_and_arrive_at_heal() {
-    require("sandbox");
-    require("nftables");
     let steps = format!(
         "{{step: exec db, command: {RECEIVER:?}}}, {DELAY}, {{step: exec app, command: {:?}}}, \
          {{step: drop db, percent: 1, for: 1ms}}, {{step: partition app | db, for: 1ms}}, \
@@ -228,11 +219,10 @@ fn held_packets_outlast_other_faults_and_arrive_at_heal() {
         .succeeds();
 }
 
+#[needs("docker-debian", "sandbox")]
 #[test]
-#[ignore = "needs docker-debian, sandbox"]
 fn the_death_of_a_holder_ends_the_run_with_20() {
-    for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
-        require(requirement);
+    for driver in ["sandbox", DOCKER] {
         let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
         let running = cluster
             .project
@@ -244,11 +234,10 @@ fn the_death_of_a_holder_ends_the_run_with_20() {
     }
 }
 
+#[needs("docker-debian", "sandbox")]
 #[test]
-#[ignore = "needs docker-debian, sandbox"]
 fn heal_ends_the_holder_of_a_killed_kitchen() {
-    for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
-        require(requirement);
+    for driver in ["sandbox", DOCKER] {
         let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
         cluster
             .project

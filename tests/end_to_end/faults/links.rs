@@ -1,7 +1,7 @@
 //! Partitions cut links whatever addresses cross them, and faults can single out a link or a port.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, require, without_route};
+use crate::support::{Project, needs, without_route};
 
 const SANDBOX: &str = "sandbox";
 const DOCKER: &str =
@@ -113,42 +113,33 @@ fn assert_links_and_ports(driver: &str, adapt: fn(Project) -> Project) {
         .succeeds();
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn sandboxes_have_faults_of_links_and_ports() {
-    require("sandbox");
-    require("nftables");
     assert_links_and_ports(SANDBOX, |it| it);
 }
 
+#[needs("nftables", "user-sandbox")]
 #[test]
-#[ignore = "needs nftables, user-sandbox"]
 fn sandboxes_of_an_ordinary_user_have_them() {
-    require("user-sandbox");
-    require("nftables");
     assert_links_and_ports(SANDBOX, Project::as_ordinary_user);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn containers_have_them() {
-    require("docker-links");
     assert_links_and_ports(DOCKER, |it| it);
 }
 
+#[needs("docker-links", "root")]
 #[test]
-#[ignore = "needs docker-links, root"]
 fn containers_without_a_route_have_them() {
-    require("docker-links");
-    require("root");
     assert_links_and_ports(DOCKER, |it| without_route(it, ""));
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
-    require("sandbox");
-    require("nftables");
     let add = |host| {
         format!(
             "ip link add extra link eth0 up type macvlan && ip address add 198.18.0.{host}/24 dev extra"
@@ -168,10 +159,9 @@ fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
         .succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn delay_of_one_direction_and_port_spares_the_others() {
-    require("sandbox");
     let steps = [
         step("{step: delay a > b, by: 5m, port: 7000}"),
         connect("a", "b/7000", IS_SILENT),
@@ -188,10 +178,9 @@ fn delay_of_one_direction_and_port_spares_the_others() {
         .succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
-    require("sandbox");
     let run = |port| {
         let steps = [
             connect("a", "b/7000", ANSWERS),
@@ -206,10 +195,9 @@ fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
         .prints("no check used the link while `limit a | b (port 7000)`");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn chaos_and_single_steps_take_a_link_and_a_port() {
-    require("sandbox");
     let chaos = "chaos: {faults: [{fault: reset a | b, port: 7000}], every: 200ms, for: 300ms}";
     let project = create_cluster(SANDBOX, &[step(chaos)]);
     project
@@ -248,11 +236,9 @@ fn other_drivers_and_unknown_sides_are_refused_before_the_run() {
         .succeeds();
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn flushed_rules_are_restored_and_reported() {
-    require("sandbox");
-    require("nftables");
     let steps = [
         step("partition a > b"),
         exec("b", "nft flush ruleset"),
@@ -265,10 +251,9 @@ fn flushed_rules_are_restored_and_reported() {
         .prints("has deleted the fault's nftables rules");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn faults_that_change_no_packet_fail_a_gate() {
-    require("sandbox");
     for (fault, warning) in [
         ("reset a | b", "fault-not-met"),
         ("{step: reorder a, percent: 100}", "fault-ineffective"),
@@ -281,10 +266,9 @@ fn faults_that_change_no_packet_fail_a_gate() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn delay_that_begins_during_a_converge_is_healed() {
-    require("sandbox");
     let converge = "{step: converge b, provisioner: {name: shell, command: 'touch /began; until [ -e /end ]; do sleep 0.1; done'}}";
     let fault = "{steps: [{step: wait b, file: /began}, {step: delay a > b, by: 5m}, {step: exec b, command: touch /end}]}";
     let steps = [

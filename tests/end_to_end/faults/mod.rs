@@ -9,6 +9,7 @@ pub(crate) mod left_in_force;
 pub(crate) mod links;
 pub(crate) mod over_ssh;
 pub(crate) mod power;
+pub(crate) mod resilience;
 pub(crate) mod single_step;
 pub(crate) mod stock_kernel;
 pub(crate) mod undoing;

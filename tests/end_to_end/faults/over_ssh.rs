@@ -4,7 +4,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const IMAGE: &str = "banquet/debian-links:1";
 
@@ -127,10 +127,9 @@ fn reach(from: &str, can: bool) -> String {
 /// How many lines of rules and queues are ours.
 const OURS: &str = "{ nft list ruleset; iptables-save; tc qdisc show; } 2>/dev/null | grep -ciE 'banquet|ba9:' || :";
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn rules_over_ssh_cut_hosts_off_and_leave_nothing_when_they_are_healed() {
-    require("docker-links");
     // By nft; and by iptables where there is no nft.
     for first in [":", "rm -f /usr/sbin/nft"] {
         let hosts = Hosts::start(3, first, &[]);
@@ -164,10 +163,9 @@ fn rules_over_ssh_cut_hosts_off_and_leave_nothing_when_they_are_healed() {
     }
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn partition_over_ssh_covers_addresses_that_only_the_hosts_know() {
-    require("docker-links");
     let exec = |member, command: &str| format!("  - step: exec {member}\n    command: {command}\n");
     let add = |member, host| {
         let ipv4 = format!("sudo ip address add 198.18.0.{host}/24 dev eth0");
@@ -198,10 +196,9 @@ fn partition_over_ssh_covers_addresses_that_only_the_hosts_know() {
     }
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn sudo_gets_its_password_for_rules_too() {
-    require("docker-links");
     let hosts = Hosts::start(3, "sed -i s/NOPASSWD:// /etc/sudoers.d/kitchen", &[]);
     let steps = ["  - partition a | b\n".into(), reach("a", false)];
     project(&hosts, &steps.concat())
@@ -210,10 +207,9 @@ fn sudo_gets_its_password_for_rules_too() {
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn a_delay_over_ssh_is_in_force_or_reported_and_leaves_nothing() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     let ran = project(&hosts, "  - step: delay a\n    by: 20ms\n").kitchen("test --destroy=always");
     match ran.code {
@@ -223,10 +219,9 @@ fn a_delay_over_ssh_is_in_force_or_reported_and_leaves_nothing() {
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn hosts_are_killed_frozen_and_given_back_whole() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     let steps = [
         "  - kill b\n".into(),
@@ -247,10 +242,9 @@ fn hosts_are_killed_frozen_and_given_back_whole() {
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn after_a_kill_9_the_next_command_heals_hosts_over_ssh() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     let project = project(&hosts, "  - partition a | b\n  - kill c\n  - sleep 600s\n");
     project
@@ -267,10 +261,9 @@ fn after_a_kill_9_the_next_command_heals_hosts_over_ssh() {
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn heartbeats_of_a_member_over_ssh_see_an_outage() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     let beat = |probe: &str, more: &str| {
         format!(
@@ -300,10 +293,9 @@ fn heartbeats_of_a_member_over_ssh_see_an_outage() {
 
 /// A stand-in for a machine that boots: a container with a boot id of its own, whose `shutdown`
 /// ends its first process, and which the engine starts again.
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn a_host_that_reboots_is_waited_for_until_it_has_another_boot_id() {
-    require("docker-links");
     let boots = "id=/proc/sys/kernel/random/boot_id; cat /proc/sys/kernel/random/uuid >/run/id && \
                  mount --bind /run/id $id; printf '#!/bin/sh\\nkill 1\\n' >/usr/sbin/shutdown; \
                  chmod +x /usr/sbin/shutdown; echo boot >>/run/boots";
@@ -323,10 +315,9 @@ fn a_host_that_reboots_is_waited_for_until_it_has_another_boot_id() {
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn a_container_of_this_workstation_is_not_asked_to_reboot() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     project(&hosts, "  - reboot a\n")
         .kitchen("test --destroy=always")
@@ -335,10 +326,9 @@ fn a_container_of_this_workstation_is_not_asked_to_reboot() {
         .complains("`power: {reboot: COMMAND}`");
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn hosts_go_back_without_the_commands_and_faults_of_a_killed_run() {
-    require("docker-links");
     let hosts = Hosts::start(3, ":", &[]);
     let steps = "  - partition a | b\n  - {step: exec a, command: 'sudo sh -c \"echo $((6 * 7)) begun; sleep 600\"'}\n";
     let project = project(&hosts, steps);
@@ -365,10 +355,9 @@ fn hosts_go_back_without_the_commands_and_faults_of_a_killed_run() {
     );
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn a_cluster_works_where_commands_have_a_terminal() {
-    require("docker-links");
     let hosts = Hosts::start(3, "echo 'Defaults requiretty' >/etc/sudoers.d/tty", &[]);
     let ping = "step: exec a, command: 'timeout 2 bash -c \"</dev/tcp/b/22\"'";
     let steps = format!("  - {{{ping}}}\n  - partition a | b\n  - {{{ping}, expect: 124}}\n");
@@ -381,10 +370,9 @@ fn a_cluster_works_where_commands_have_a_terminal() {
     project.kitchen("test").succeeds();
 }
 
+#[needs("docker-links")]
 #[test]
-#[ignore = "needs docker-links"]
 fn the_first_command_waits_until_systemd_has_started() {
-    require("docker-links");
     // A stand-in for systemctl, which is up when it is asked for the third time.
     let systemctl = "[ $1 = is-system-running ] || exit; printf x >>/tmp/asked; \
                      grep -q xxx /tmp/asked && echo running || echo starting";
@@ -400,11 +388,9 @@ fn the_first_command_waits_until_systemd_has_started() {
     assert_eq!(hosts.each("cat /tmp/asked"), ["xxx"; 3]);
 }
 
+#[needs("docker-links", "curl")]
 #[test]
-#[ignore = "needs docker-links, curl"]
 fn a_port_is_forwarded_over_ssh_across_a_restart() {
-    require("docker-links");
-    require("curl");
     let hosts = Hosts::start(3, "true", &[]);
     let get = "curl -fsS --noproxy 127.0.0.1 -m 60 -o /dev/null";
     let steps = format!(

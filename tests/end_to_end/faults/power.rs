@@ -1,7 +1,7 @@
 //! Silent kills, new addresses, `recreate` and forced shutdowns on sandboxes.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// `db` accepts connections and keeps them open. A second server fails, because the port is taken.
 const CLUSTER: &str = r#"
@@ -27,9 +27,6 @@ const REQUEST: &str = "{step: exec app, command: 'bash -c \": </dev/tcp/db/7000\
 fn projects(steps: &[&str]) -> Vec<Project> {
     let steps = String::from_iter(steps.iter().flat_map(|it| ["  - ", it, "\n"]));
     let project = || Project::new().file("kitchen.yml", &format!("{CLUSTER}{steps}"));
-    require("sandbox");
-    require("bash");
-    require("user-sandbox");
     vec![project(), project().as_ordinary_user()]
 }
 
@@ -37,8 +34,8 @@ fn exec(suite: &str, command: &str) -> String {
     format!("{{step: exec {suite}, command: {command:?}}}")
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn connection_stays_half_open_until_the_peer_sends() {
     let client = "setsid bash -c 'exec 3<>/dev/tcp/db/7000 && touch /tmp/open
         { until test -e /tmp/send; do sleep 0.1; done; echo >&3; } &
@@ -60,8 +57,8 @@ fn connection_stays_half_open_until_the_peer_sends() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn names_and_snapshots_follow_a_new_address() {
     let lacks_old = "! grep -rwFf /tmp/old /etc/hosts $KITCHEN_PEERS_FILE";
     for project in projects(&[
@@ -90,8 +87,8 @@ fn names_and_snapshots_follow_a_new_address() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn recreate_keeps_only_the_volumes() {
     let check = exec(
         "db",
@@ -116,8 +113,8 @@ fn recreate_keeps_only_the_volumes() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn next_command_finishes_an_interrupted_recreate() {
     let converge = "{step: converge db, command: 'if rm /data/hang; then echo hang$((1+1)); sleep 600; fi; touch /srv/done'}";
     for project in projects(&[converge, &exec("db", "touch /data/hang"), "recreate db"]) {
@@ -136,8 +133,8 @@ fn next_command_finishes_an_interrupted_recreate() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn silent_kill_is_undone_after_a_crash() {
     for project in projects(&[
         REQUEST,
@@ -157,8 +154,8 @@ fn silent_kill_is_undone_after_a_crash() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
     for project in projects(&[
         REQUEST,
@@ -178,8 +175,8 @@ fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn member_comes_back_under_a_delay_after_a_crash() {
     let hang = exec("app", "echo all' 'set; exec sleep 600");
     for project in projects(&["{step: delay app, by: 10ms}", "kill db", &hang]) {
@@ -192,8 +189,8 @@ fn member_comes_back_under_a_delay_after_a_crash() {
 }
 
 /// After a change, the answers of the other members would not reach the workstation for seconds.
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn bridge_keeps_its_ethernet_address_when_members_restart() {
     let read = "own={{peers.db.address}}; bridge=${own%.*}.1
         bash -c \": </dev/tcp/$bridge/1\" || grep \"^$bridge \" /proc/net/arp";
@@ -206,8 +203,8 @@ fn bridge_keeps_its_ethernet_address_when_members_restart() {
     }
 }
 
+#[needs("time", "bash", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox, user-sandbox"]
 fn graceful_names_the_process_that_ignores_sigterm() {
     let stubborn = exec(
         "app",
@@ -222,8 +219,8 @@ fn graceful_names_the_process_that_ignores_sigterm() {
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn volume_must_be_a_directory_of_the_instance() {
     for path in ["data", "/", "/proc/x", "/a/../b", "/host:/data"] {
         let project = Project::new().file(

@@ -1,7 +1,7 @@
 //! `kitchen step` on a cluster on which no other kitchen works.
 #![cfg(unix)]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// Three sandboxes that accept connections at port 7. `/srv/reach HOST` connects to it.
 pub const SANDBOXES: &str = r#"driver: sandbox
@@ -63,11 +63,9 @@ pub fn in_force(project: &Project) -> Vec<String> {
         .collect()
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn a_partition_stays_until_it_is_healed() {
-    require("sandbox");
-    require("nftables");
     let project = Project::new().file("kitchen.yml", SANDBOXES);
     let reaches = |host: &str, code| {
         let ran = project.kitchen(&format!("exec a-host -c '/srv/reach {host}'"));

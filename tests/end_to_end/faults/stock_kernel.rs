@@ -1,6 +1,7 @@
 //! Sandboxes on Debian's kernel, which has netem, and can be given fewer modules.
 #![cfg(target_os = "linux")]
 
+use banquet_test_kit::needs;
 use banquet_test_kit::{kitchen_path, stock_kernel};
 
 const ROOT: u32 = 0;
@@ -49,8 +50,8 @@ fn test_cluster(user: u32, missing_modules: &[&str], steps: &str, exit_code: u8)
 }
 
 /// One guest serves both checks, because its start takes most of the time.
+#[needs("stock-kernel")]
 #[test]
-#[ignore = "needs stock-kernel"]
 fn ordinary_user_loses_no_packet_and_is_told_of_a_missing_module() {
     let burst = BURST.replace("DELAY", "1h");
     let limit = "\n  - {step: limit app, rate: 4096}";
@@ -61,8 +62,8 @@ fn ordinary_user_loses_no_packet_and_is_told_of_a_missing_module() {
     assert!(printed.contains("nft_limit") && !printed.contains("needs root"));
 }
 
+#[needs("stock-kernel")]
 #[test]
-#[ignore = "needs stock-kernel"]
 fn netem_takes_over_without_nfqueue() {
     let steps = BURST.replace("DELAY", "10s") + ALL_ARRIVE_AFTER_HEAL;
     let printed = test_cluster(ROOT, &["xt_NFQUEUE", "nft_queue"], &steps, 0);

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, Ran, ignore_without, processes};
+use crate::support::{Project, Ran, needs, processes};
 
 const TEST: &str = "test --destroy=always --junit junit.xml";
 /// The kitchen prints the command too, so it does not contain the word that it prints.
@@ -82,7 +82,7 @@ fn assert_cancelled(project: &Project, ran: Ran) {
     assert_eq!(processes(project), 0);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn jenkins_abort_is_no_failure_of_any_kind_of_step() {
     for step in ["run", "exec one", "converge one", "verify one"] {
@@ -92,7 +92,7 @@ fn jenkins_abort_is_no_failure_of_any_kind_of_step() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn step_that_may_fail_does_not_hide_the_abort() {
     for step in ["run, expect_failure: true", "run, allow_failure: true"] {
@@ -104,7 +104,7 @@ fn step_that_may_fail_does_not_hide_the_abort() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn cleanup_that_the_abort_has_broken_is_repeated() {
     let hook = format!("lifecycle: {{pre_destroy: [\"if rm tested; then {SLOW}; fi\"]}}");
@@ -114,7 +114,7 @@ fn cleanup_that_the_abort_has_broken_is_repeated() {
     assert_eq!(processes(&project), 0);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn gitlab_reaches_the_kitchen_seconds_after_its_command() {
     let project = project("run", &format!("{SLOW} || exit 1")).env("GITLAB_CI", "true");
@@ -124,7 +124,7 @@ fn gitlab_reaches_the_kitchen_seconds_after_its_command() {
     );
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn command_that_sigterm_ended_shows_an_unknown_server() {
     let project = project("run", SLOW);
@@ -134,7 +134,7 @@ fn command_that_sigterm_ended_shows_an_unknown_server() {
     );
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn terminated_command_is_a_failure_if_no_signal_follows() {
     let project = project("run", "kill $$");
@@ -142,14 +142,14 @@ fn terminated_command_is_a_failure_if_no_signal_follows() {
     assert!(project.read("junit.xml").contains("<failure"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn wait_for_a_signal_does_not_turn_a_failure_into_a_timeout() {
     let project = project("verify one, timeout: 5s", "exit 7").env("GITLAB_CI", "true");
     project.kitchen(TEST).exits(10).complains("exit code 7");
 }
 
-#[ignore_without("sandbox", "bash")]
+#[needs("sandbox", "bash")]
 #[test]
 fn github_signals_only_the_shell_of_the_documented_step() {
     let page =
@@ -181,7 +181,7 @@ fn repeated_signal_of_jenkins_does_not_end_the_cleanup() {
     assert!(!project.has("made"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn guard_does_not_delay_the_server_and_still_ends_commands() {
     let project = project("run", "echo be''gan; exec sleep 300.5607");

@@ -1,6 +1,6 @@
 //! A tool that is not installed exits with 3, so that a build server does not try again.
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 fn project(settings: &str) -> Project {
     let text = format!("{settings}\nplatforms: [{{name: host}}]\nsuites: [{{name: a}}]\n");
@@ -36,7 +36,7 @@ fn tool_of_a_driver() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn tool_of_a_provisioner_on_the_machine() {
     for provisioner in [
@@ -57,7 +57,7 @@ fn tool_of_a_provisioner_on_the_machine() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn missing_command_in_the_users_script_fails_the_converge() {
     project("driver: sandbox\nprovisioner: {name: shell, command: no-such-command}")
@@ -65,7 +65,7 @@ fn missing_command_in_the_users_script_fails_the_converge() {
         .exits(11);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn verifier_that_cannot_be_downloaded_is_no_failed_check() {
     let project = project(

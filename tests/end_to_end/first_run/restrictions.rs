@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const CONFIGURATION: &str = "driver: sandbox\nverifier: {name: shell, remote_exec: true, command: hostname}\n\
     platforms: [{name: host}]\nsuites: [{name: one}]\n";
@@ -27,7 +27,7 @@ fn on_ubuntu(injection: &str) -> Project {
         .behind(["unshare", "--mount", "--net", "sh", "-ec", &script, "sh"])
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn limit_of_zero_gets_its_command() {
     let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
@@ -36,7 +36,7 @@ fn limit_of_zero_gets_its_command() {
         .complains("driver: docker");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn network_fault_does_not_hide_the_restriction() {
     let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b, verify a]}]";
@@ -45,7 +45,7 @@ fn network_fault_does_not_hide_the_restriction() {
     project.kitchen("test").exits(3).complains("sudo sysctl");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn init_without_a_working_driver_prints_both_remedies() {
     let project = without_namespaces().env("DOCKER_HOST", "unix:///nonexistent");
@@ -55,48 +55,7 @@ fn init_without_a_working_driver_prints_both_remedies() {
     assert!(project.read("kitchen.yml").contains("name: sandbox"));
 }
 
-#[test]
-#[ignore = "needs docker, sandbox"]
-fn init_falls_back_to_docker() {
-    require("sandbox");
-    require("docker");
-    let project = without_namespaces();
-    project
-        .kitchen("init --cluster")
-        .succeeds()
-        .prints("uses the driver docker");
-    assert!(project.read("kitchen.yml").contains("name: docker"));
-}
-
-#[test]
-#[ignore = "needs strace, root, user-sandbox"]
-fn ubuntu_is_recognised_at_any_refused_call() {
-    require("root");
-    require("user-sandbox");
-    require("strace");
-    for refusal in [
-        "-P /proc/self/setgroups -e inject=open,openat:error=EACCES",
-        "-e inject=unshare:error=EPERM:when=2+",
-        "-e inject=pivot_root:error=EPERM",
-    ] {
-        let project = on_ubuntu(&format!("strace -f --quiet=all -o /dev/null {refusal}"));
-        let ran = project
-            .kitchen("test")
-            .exits(3)
-            .complains("doctor --apparmor-profile | sudo tee");
-        assert!(
-            !ran.complains("driver: docker")
-                .transcript()
-                .contains("may remain")
-        );
-        project
-            .kitchen("doctor")
-            .exits(1)
-            .prints("/home/kitchen\" flags=(unconfined)");
-    }
-}
-
-#[ignore_without("root", "user-sandbox")]
+#[needs("root", "user-sandbox")]
 #[test]
 fn setting_alone_is_no_restriction() {
     let project = on_ubuntu("");
@@ -104,10 +63,9 @@ fn setting_alone_is_no_restriction() {
     project.kitchen("doctor").succeeds();
 }
 
+#[needs("apparmor")]
 #[test]
-#[ignore = "needs apparmor"]
 fn profile_matches_only_its_own_path() {
-    require("apparmor");
     let project = Project::new();
     for (path, expression) in [
         ("/opt/my tools/kitchen", "/opt/my tools/kitchen"),
@@ -133,7 +91,7 @@ fn profile_matches_only_its_own_path() {
     }
 }
 
-#[ignore_without("root")]
+#[needs("root")]
 #[test]
 fn action_loads_the_profile_or_warns() {
     let script =
@@ -157,4 +115,44 @@ fn action_loads_the_profile_or_warns() {
         .kitchen("test")
         .succeeds()
         .prints("profile was not loaded");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker", "sandbox")]
+    #[test]
+    fn init_falls_back_to_docker() {
+        let project = without_namespaces();
+        project
+            .kitchen("init --cluster")
+            .succeeds()
+            .prints("uses the driver docker");
+        assert!(project.read("kitchen.yml").contains("name: docker"));
+    }
+
+    #[needs("strace", "root", "user-sandbox")]
+    #[test]
+    fn ubuntu_is_recognised_at_any_refused_call() {
+        for refusal in [
+            "-P /proc/self/setgroups -e inject=open,openat:error=EACCES",
+            "-e inject=unshare:error=EPERM:when=2+",
+            "-e inject=pivot_root:error=EPERM",
+        ] {
+            let project = on_ubuntu(&format!("strace -f --quiet=all -o /dev/null {refusal}"));
+            let ran = project
+                .kitchen("test")
+                .exits(3)
+                .complains("doctor --apparmor-profile | sudo tee");
+            assert!(
+                !ran.complains("driver: docker")
+                    .transcript()
+                    .contains("may remain")
+            );
+            project
+                .kitchen("doctor")
+                .exits(1)
+                .prints("/home/kitchen\" flags=(unconfined)");
+        }
+    }
 }

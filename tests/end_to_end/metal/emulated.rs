@@ -1,15 +1,14 @@
 //! Real firmware and iPXE in QEMU: UEFI behind Redfish, and a BIOS behind IPMI.
 
 use banquet_test_kit::stand_ins::lab::Lab;
-use banquet_test_kit::{Project, require};
+use banquet_test_kit::{Project, needs};
 use serde_json::json;
 
 use super::{assert_nothing_is_left, assert_stranger_got_nothing, pair};
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn the_fixture_passes_the_gate_beside_the_labs_dhcp_server() {
-    require("metal");
     let lab = Lab::start("");
     let project = lab.enter(Project::copy_of("fixtures/metal"));
     let stages = [
@@ -27,10 +26,9 @@ fn the_fixture_passes_the_gate_beside_the_labs_dhcp_server() {
     assert_stranger_got_nothing(&lab);
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn the_kitchen_can_be_the_dhcp_server() {
-    require("metal");
     let lab = Lab::start("--no-dhcp");
     let steps = "{step: exec a b, command: grep -x 'dns=192.0.2.53 ntp=192.0.2.123 router=' /etc/dhcp-options}";
     let project = pair(&lab, steps, |it| {

@@ -4,7 +4,7 @@ use std::process::Stdio;
 
 use banquet_test_kit::serve::eventually;
 use banquet_test_kit::stand_ins::lab::{self, Lab};
-use banquet_test_kit::{Project, find_processes, require};
+use banquet_test_kit::{Project, find_processes, needs};
 use serde_json::{Value, json};
 
 use super::{Change, assert_nothing_is_left, config, driver, pair};
@@ -12,7 +12,6 @@ use super::{Change, assert_nothing_is_left, config, driver, pair};
 const CHECK: &str = "{step: exec a, command: ping -c 1 b}";
 
 fn light(options: &str) -> Lab {
-    require("metal");
     Lab::start(&format!("--light {options}"))
 }
 
@@ -24,8 +23,8 @@ fn ipmi(lab: &Lab, words: &str) -> String {
     String::from_utf8(lab.shell(&line).output().unwrap().stdout).unwrap()
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn two_runs_at_once_get_different_hosts_and_a_third_gets_none() {
     let lab = light("4");
     let four = |it: &mut Value| {
@@ -59,8 +58,8 @@ fn two_runs_at_once_get_different_hosts_and_a_third_gets_none() {
     assert_eq!(lab.lease_count(), 2);
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn a_host_that_is_on_is_left_alone_unless_it_may_be_taken_over() {
     let lab = light("2");
     ipmi(&lab, "power on");
@@ -83,8 +82,8 @@ fn a_host_that_is_on_is_left_alone_unless_it_may_be_taken_over() {
     assert_eq!(ipmi(&lab, "power status").trim(), "Chassis Power is off");
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn wrong_logins_and_certificates_name_the_host() {
     let lab = light("2");
     for (host, key, value, cause) in [
@@ -138,8 +137,8 @@ fn wrong_logins_and_certificates_name_the_host() {
     project.kitchen("doctor").succeeds();
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
     let cases: [(&str, Change, &str); 4] = [
         (
@@ -172,8 +171,8 @@ fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
     }
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn a_port_that_is_in_use_or_forbidden_is_explained() {
     let lab = light("2");
     let script = "$s = IO::Socket::INET->new(LocalPort => 69, Proto => 'udp') or die; $| = 1; print 1; sleep 600";
@@ -198,8 +197,8 @@ fn a_port_that_is_in_use_or_forbidden_is_explained() {
         .complains("setcap");
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn the_host_is_wiped_before_it_returns_to_the_pool() {
     let lab = light("2");
     let project = pair(&lab, "kill a", |it| {
@@ -224,8 +223,8 @@ fn the_host_is_wiped_before_it_returns_to_the_pool() {
     assert_nothing_is_left(&lab, &project);
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn a_reinstalled_member_keeps_its_new_image_and_is_out_of_service_until_its_converge() {
     let lab = light("2 --no-dhcp");
     let initrd = ["initrd", "release2"].map(|it| lab::fixture().join("images").join(it));
@@ -240,8 +239,8 @@ fn a_reinstalled_member_keeps_its_new_image_and_is_out_of_service_until_its_conv
     ran.complains("lack a converge after their reinstall");
 }
 
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn gc_switches_off_a_host_whose_state_is_lost() {
     let lab = light("2");
     let project = pair(&lab, CHECK, |_| {});
@@ -255,8 +254,8 @@ fn gc_switches_off_a_host_whose_state_is_lost() {
 }
 
 /// The kills are spread evenly over a test, and every third one loses `.kitchen` too.
+#[needs("metal")]
 #[test]
-#[ignore = "needs metal"]
 fn thirty_kills_leave_no_lease_and_no_process() {
     let lab = light("2");
     let config = config(

@@ -2,7 +2,7 @@
 //! conformance suite, and a cluster works with all of them.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 /// The suite against a plugin of the project.
 #[track_caller]
@@ -17,33 +17,27 @@ fn examples() -> Project {
     Project::copy_of("fixtures/plugins")
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn the_driver_in_python_holds_to_the_contract() {
-    require("python3");
     check(&examples(), "driver", "process");
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn the_verifier_in_python_holds_to_the_contract() {
-    require("python3");
     check(&examples(), "verifier", "pyunit");
 }
 
+#[needs("make", "sandbox")]
 #[test]
-#[ignore = "needs make, sandbox"]
 fn the_provisioner_in_shell_holds_to_the_contract() {
-    require("sandbox");
-    require("make");
     check(&examples(), "provisioner", "make");
 }
 
+#[needs("python3", "make")]
 #[test]
-#[ignore = "needs python3, make"]
 fn a_cluster_works_with_plugins_in_other_languages() {
-    require("python3");
-    require("make");
     let project = examples();
     project
         .kitchen("test --gate")
@@ -57,10 +51,9 @@ fn a_cluster_works_with_plugins_in_other_languages() {
         .prints("Nothing was left behind");
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn wait_reaches_a_process_at_its_own_address() {
-    require("python3");
     let config = "
 driver:
   name: process
@@ -79,10 +72,9 @@ multisuites:
     project.kitchen("test --destroy=always").succeeds();
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn python_plugins_pass_on_scalars_and_the_addresses_of_all_peers() {
-    require("python3");
     let config = r#"
 driver:
   name: process
@@ -110,11 +102,9 @@ multisuites: [{name: site, steps: [verify web.1]}]
         .prints("Variables.test_text");
 }
 
+#[needs("python3", "make")]
 #[test]
-#[ignore = "needs python3, make"]
 fn a_failed_test_in_python_is_a_failed_case() {
-    require("python3");
-    require("make");
     let project = examples().file("make/page.in", "another page\n");
     project
         .kitchen("test --destroy=always")
@@ -127,11 +117,9 @@ fn a_failed_test_in_python_is_a_failed_case() {
         .prints("Nothing was left behind");
 }
 
+#[needs("python3", "make")]
 #[test]
-#[ignore = "needs python3, make"]
 fn a_target_that_cannot_be_made_is_a_failed_converge() {
-    require("python3");
-    require("make");
     let project = examples().file("make/Makefile", "all:\n\texit 3\n");
     project
         .kitchen("test --destroy=always")
@@ -139,10 +127,9 @@ fn a_target_that_cannot_be_made_is_a_failed_converge() {
         .complains("make all: exit code 2");
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn what_a_driver_in_python_left_behind_is_found_without_any_state() {
-    require("python3");
     let project = examples();
     let created = project.start("create").until("Finished creating");
     created.signal("KILL").wait();
@@ -161,10 +148,9 @@ fn what_a_driver_in_python_left_behind_is_found_without_any_state() {
         .prints("Nothing was left behind");
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn a_new_plugin_works_as_it_is_written() {
-    require("python3");
     let project = Project::new();
     for kind in ["driver", "transport", "provisioner", "verifier"] {
         project
@@ -175,8 +161,8 @@ fn a_new_plugin_works_as_it_is_written() {
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_new_plugin_in_shell_works_as_it_is_written() {
     let project = Project::new();
     for kind in ["driver", "provisioner", "verifier"] {

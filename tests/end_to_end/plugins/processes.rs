@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::support::{self, Project, Ran};
+use crate::support::{Project, Ran, needs};
 
 const CONFIG: &str = "driver: exec
 transport: exec
@@ -81,7 +81,7 @@ fn a_plugin_beside_the_project_works_and_its_output_is_masked() {
 /// The text of the block of code in this language in the page about the protocol.
 fn of_the_page(language: &str) -> String {
     let page = &std::fs::read_to_string(
-        crate::commands::docs::root().join("docs/reference/plugin-protocol.md"),
+        crate::pages::manual::root().join("docs/reference/plugin-protocol.md"),
     )
     .unwrap();
     let (_, rest) = page
@@ -91,10 +91,9 @@ fn of_the_page(language: &str) -> String {
     block.into()
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn the_smallest_plugin_of_the_page_works() {
-    support::require("python3");
     let project = with_script(&of_the_page("python"));
     project.write("kitchen.yml", &CONFIG.replace("port: 80", "port: 1"));
     project.kitchen("verify").exits(10).prints("port 1 is open");

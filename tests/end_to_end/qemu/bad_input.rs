@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, daemons, output, pair, single, small_guest, with_config};
-use crate::support::{require, send_signal};
+use crate::support::{needs, send_signal};
 
 #[test]
 fn wrong_settings_and_unsafe_images_are_refused_before_the_run() {
@@ -65,10 +65,9 @@ fn a_missing_or_old_qemu_is_named_with_the_remedy() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn an_image_that_was_cut_off_is_refused() {
-    require("qemu");
     let project = single(&json!({"image": "half.qcow2"}));
     let image = std::fs::read(small_guest().unwrap().join("root.qcow2")).unwrap();
     std::fs::write(project.path().join("half.qcow2"), &image[..image.len() / 2]).unwrap();
@@ -78,10 +77,9 @@ fn an_image_that_was_cut_off_is_refused() {
         .complains("half.qcow2 is damaged");
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_guest_that_panics_or_never_boots_shows_its_console_and_is_switched_off() {
-    require("qemu");
     let project = single(&json!({"initrd": null}));
     let ran = project
         .kitchen("create")
@@ -102,10 +100,9 @@ fn a_guest_that_panics_or_never_boots_shows_its_console_and_is_switched_off() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_switch_or_qemu_that_is_killed_from_outside_is_no_verdict() {
-    require("qemu");
     let project = pair(
         &json!({"boot_cache": false}),
         "{step: exec a, command: 'echo begun; sleep 300', expect_failure: true}",
@@ -132,11 +129,9 @@ fn a_switch_or_qemu_that_is_killed_from_outside_is_no_verdict() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu", "root")]
 #[test]
-#[ignore = "needs qemu, root"]
 fn a_full_disk_of_the_workstation_is_no_verdict() {
-    require("qemu");
-    require("root");
     let rest = "platforms: [{name: vm}]\nsuites: [{name: a}]\nmultisuites:\n- name: m\n  steps:\n  \
                 - {step: exec a, command: 'dd if=/dev/zero of=/big bs=1M count=100 conv=fsync', expect_failure: true}";
     let mount =

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{APPEND, assert_nothing_is_left, entries, output, single, small_guest, with_config};
-use crate::support::require;
+use crate::support::needs;
 
 const IDENTITY: &str = "hostname; cat /root/.ssh/authorized_keys; md5sum </etc/dropbear/dropbear_ed25519_host_key; \
                         head -c 16 /dev/urandom | md5sum";
@@ -17,10 +17,9 @@ fn clock_error(project: &crate::support::Project, member: &str) -> u64 {
         .max(guest.saturating_sub(now()))
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_second_machine_continues_from_the_cache_with_its_own_identity() {
-    require("qemu");
     let project = with_config(
         &json!({}),
         "platforms: [{name: vm}]\nsuites: [{name: a}, {name: b}, {name: c}]",
@@ -54,11 +53,9 @@ fn a_second_machine_continues_from_the_cache_with_its_own_identity() {
         .prints_in_order(&["cached boot is discarded", "booting"]);
 }
 
+#[needs("qemu", "terminal")]
 #[test]
-#[ignore = "needs qemu, terminal"]
 fn a_machine_is_listed_packaged_and_found_without_its_state() {
-    require("qemu");
-    require("terminal");
     let project = single(&json!({"boot_cache": false}));
     project.kitchen("create").succeeds();
     project.kitchen("list --live").succeeds().prints("running");
@@ -84,10 +81,9 @@ fn a_machine_is_listed_packaged_and_found_without_its_state() {
     assert_eq!(output(&copy, "a", "cat /kept"), "kept");
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn uefi_boots_a_kernel_without_an_image_below_a_very_long_path() {
-    require("qemu");
     let kernel = small_guest().unwrap().join("vmlinuz");
     let project = single(
         &json!({"image": null, "kernel": kernel, "firmware": "uefi", "memory": 384, "disk": "64M"}),
@@ -103,10 +99,9 @@ fn uefi_boots_a_kernel_without_an_image_below_a_very_long_path() {
     assert_eq!(facts, format!("/sys/firmware/efi\n{}", 64 << 20));
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn aarch64_boots_with_uefi() {
-    require("qemu");
     let images = small_guest().unwrap().join("arm64");
     let project = single(&json!({
         "architecture": "aarch64",
@@ -124,10 +119,9 @@ fn aarch64_boots_with_uefi() {
 }
 
 /// The stand-in for a KVM that hangs is a QEMU whose kernel waits silently for its root device.
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_guest_that_hangs_with_kvm_is_emulated() {
-    require("qemu");
     let script = format!(
         r#"#!/bin/bash
 arguments=("$@")

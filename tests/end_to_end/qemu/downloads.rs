@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::json;
 
 use super::{assert_nothing_is_left, entries, single, small_guest, with_config};
-use crate::support::require;
+use crate::support::needs;
 
 /// Serves the small guest for each name with `.qcow2`. Its first answer breaks off in the middle.
 struct Server {
@@ -74,10 +74,9 @@ fn serve(texts: impl Fn(&str, &str) -> Option<String> + Send + 'static) -> Serve
     server
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_broken_download_is_resumed_checked_and_cached() {
-    require("qemu");
     let server = serve(|_, _| None);
     let url = format!("{}/moved?token=hidden-token", server.url);
     let project = single(&json!({"image": url, "sha256": server.sha256}));
@@ -108,10 +107,9 @@ fn a_broken_download_is_resumed_checked_and_cached() {
     assert_eq!(offsets, [0, 0, half, half]);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_wrong_checksum_or_a_missing_file_leaves_nothing() {
-    require("qemu");
     let server = serve(|_, _| None);
     for (path, message) in [
         ("image.qcow2", format!("has the checksum {}", server.sha256)),
@@ -130,10 +128,9 @@ fn a_wrong_checksum_or_a_missing_file_leaves_nothing() {
 }
 
 /// The image has no boot loader, so the BIOS says on the console that it cannot boot it.
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn the_name_of_a_platform_finds_its_image_through_the_list_of_checksums() {
-    require("qemu");
     let server = serve(|path, sum| {
         match path.strip_prefix("/pub/archive/fedora/linux/releases/41/Cloud/x86_64/images/")? {
             "" => Some(r#"<a href="Fedora-Cloud-41-1.4-x86_64-CHECKSUM">…</a>"#.into()),

@@ -10,7 +10,7 @@ use banquet_test_kit::repository;
 use serde_json::json;
 
 use super::{assert_nothing_is_left, output, pair, single};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 #[track_caller]
 fn step(project: &Project, step: &str) {
@@ -19,10 +19,9 @@ fn step(project: &Project, step: &str) {
         .succeeds();
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn the_tc_commands_of_other_drivers_work_on_a_kernel_with_netem() {
-    require("qemu");
     let project = pair(&json!({"boot_cache": false}), "");
     project.kitchen("create").succeeds();
     let measure =
@@ -54,10 +53,9 @@ fn the_tc_commands_of_other_drivers_work_on_a_kernel_with_netem() {
     }
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn power_faults_keep_what_they_should_and_other_faults_outlast_them() {
-    require("qemu");
     let project = pair(&json!({"boot_cache": false}), "");
     project.kitchen("create").succeeds();
     let uptime = || {
@@ -93,10 +91,9 @@ fn power_faults_keep_what_they_should_and_other_faults_outlast_them() {
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_disk_is_slow_or_fails_until_it_is_healed() {
-    require("qemu");
     let steps = r#"
 {during: {step: disk a, iops: 5}, steps: [{step: exec a, command: 's=$(date +%s); dd if=/dev/vda of=/dev/null bs=4k count=25 iflag=direct && [ $(($(date +%s) - s)) -ge 4 ]'}]}
 {during: {step: disk a, errors: writes}, steps: [{step: exec a, command: 'dd if=/dev/vda of=/dev/null bs=4k count=1 iflag=direct && ! dd if=/dev/zero of=/dev/vda bs=4k count=1 oflag=direct'}]}
@@ -114,10 +111,9 @@ snapshot refused"#;
         .complains("a snapshot of a-vm would include `disk a`");
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn fill_with_free_space_is_ineffective_if_root_writes() {
-    require("qemu");
     let steps = "
 {step: fill a, path: /srv, free: 1MB, for: 1ms}
 {step: exec a, command: 'exec 3>/srv/data; setsid sleep 600 </dev/null >/dev/null 2>&1 &'}
@@ -128,10 +124,9 @@ fn fill_with_free_space_is_ineffective_if_root_writes() {
         .prints_no("[fault-ineffective]: step 2");
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn fill_also_stops_root_and_a_guest_that_switches_itself_off_is_not_waited_for() {
-    require("qemu");
     let steps = "
 {during: {step: fill a, path: /srv}, steps: [{step: exec a, command: 'dd if=/dev/zero of=/srv/x bs=1M count=1 conv=fsync', expect_failure: {contains: No space left}}]}
 {step: exec a, command: 'dd if=/dev/zero of=/srv/x bs=1M count=1 conv=fsync'}
@@ -148,11 +143,9 @@ fn fill_also_stops_root_and_a_guest_that_switches_itself_off_is_not_waited_for()
         .complains("the machine is off");
 }
 
+#[needs("qemu", "curl")]
 #[test]
-#[ignore = "needs qemu, curl"]
 fn the_workstation_reaches_ports_of_a_member_and_sees_its_outage() {
-    require("qemu");
-    require("curl");
     let steps = r#"
 {step: exec a, command: 'echo hello >/srv/index.html; httpd -p 8080 -h /srv'}
 {step: run, command: 'curl -sf -m 60 http://{{peers.a.ports.8080}}/ | grep hello'}
@@ -168,10 +161,9 @@ fn the_workstation_reaches_ports_of_a_member_and_sees_its_outage() {
         .prints_in_order(&["Connection refused", "no answer within"]);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_guest_reaches_only_the_allowed_port_of_the_workstation() {
-    require("qemu");
     let [allowed, other] = [(); 2].map(|()| {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, pair};
-use crate::support::require;
+use crate::support::needs;
 
 const STEPS: &str = "
 {step: partition a | b, for: 100ms}
@@ -14,10 +14,9 @@ kill b";
 
 /// `BANQUET_QEMU_KILLS` sets the number of kills, which are spread evenly over a test. Every fourth one
 /// begins without cached boots, and every third one loses `.kitchen` too.
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn destroy_after_a_kill_leaves_nothing() {
-    require("qemu");
     let kills: u32 = std::env::var("BANQUET_QEMU_KILLS").map_or(4, |it| it.parse().unwrap());
     let project = pair(&json!({}), STEPS);
     let (cold, warm) = [(); 2]

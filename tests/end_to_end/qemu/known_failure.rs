@@ -1,12 +1,11 @@
 //! The recipe of fixtures/known-failures that needs a real power cut.
 
 use super::assert_nothing_is_left;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
+#[needs("qemu-nats")]
 #[test]
-#[ignore = "needs qemu-nats"]
 fn nats_loses_acknowledged_messages_unless_it_syncs_them() {
-    require("qemu-nats");
     let runs = std::env::var("BANQUET_RECIPE_RUNS").map_or(1, |it| it.parse().unwrap());
     assert!(runs > 0, "BANQUET_RECIPE_RUNS must be a positive number");
     let mut project = Project::copy_of("fixtures/known-failures/unsynced-writes")

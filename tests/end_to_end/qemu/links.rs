@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::with_config;
-use crate::support::require;
+use crate::support::needs;
 
 const CLUSTER: &str = r#"
 platforms: [{name: vm}]
@@ -40,10 +40,9 @@ multisuites:
   - {step: exec a, command: wget -qO- b}
 "#;
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_floating_address_moves_in_a_partition_and_faults_hit_one_edge_or_port() {
-    require("qemu");
     let project = with_config(&json!({"boot_cache": false}), CLUSTER);
     project.kitchen("test --gate").succeeds();
 }

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use banquet_test_kit::{find_processes, small_guest};
 use serde_json::{Value, json};
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const APPEND: &str = "quiet mitigations=off cryptomgr.notests";
 
@@ -112,11 +112,9 @@ pub fn assert_nothing_is_left(project: &Project) {
     assert_eq!(left, Vec::<PathBuf>::new());
 }
 
+#[needs("qemu", "ordinary-user")]
 #[test]
-#[ignore = "needs qemu, ordinary-user"]
 fn the_fixture_passes_the_gate_as_an_ordinary_user() {
-    require("qemu");
-    require("ordinary-user");
     let project = Project::copy_of("fixtures/qemu-cluster")
         .env("XDG_STATE_HOME", "")
         .env("XDG_CACHE_HOME", "");

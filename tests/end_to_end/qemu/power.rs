@@ -3,12 +3,11 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, output, pair};
-use crate::support::require;
+use crate::support::needs;
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_silent_kill_leaves_a_connection_open_and_a_new_address_keeps_faults_and_snapshots() {
-    require("qemu");
     let steps = r#"
 {step: exec a, command: 'setsid sh -c "{ echo hello; sleep 9999; } | nc -l -p 7000" >/dev/null 2>&1 &'}
 {step: wait a, command: 'netstat -ltn | grep :7000'}
@@ -35,10 +34,9 @@ restore after
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn stop_says_whether_the_power_was_cut() {
-    require("qemu");
     let project = pair(&json!({"boot_cache": false}), "");
     project.kitchen("create").succeeds();
     let run = |step| project.kitchen(&format!("step pair-vm '{{step: {step}, graceful: true}}'"));
@@ -62,10 +60,9 @@ fn stop_says_whether_the_power_was_cut() {
     run("stop b").exits(10).complains("needed a power cut");
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn volumes_survive_recreate_and_take_part_in_snapshots_and_disk_faults() {
-    require("qemu");
     let steps = r#"
 {step: exec a, command: 'test -s /modules/order && touch /system /modules/kept && echo first >"/my data/file"'}
 snapshot first
@@ -91,10 +88,9 @@ restore first
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn an_interrupted_recreate_keeps_the_volumes_and_is_finished_by_start() {
-    require("qemu");
     let project = pair(&json!({"boot_cache": false, "volumes": "/data"}), "");
     project.kitchen("create").succeeds();
     output(&project, "a", "touch /system /data/kept");

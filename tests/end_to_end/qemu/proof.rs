@@ -3,12 +3,11 @@
 use serde_json::json;
 
 use super::pair;
-use crate::support::require;
+use crate::support::needs;
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn unused_disk_and_corrected_clock_are_weak_passes() {
-    require("qemu");
     let steps = "
 {during: {step: disk a, errors: all}, steps: [{step: exec a, command: '! dd if=/dev/vda of=/dev/null bs=4k count=1 iflag=direct'}]}
 {during: {step: disk a, iops: 50}, steps: [{step: exec a, command: 'dd if=/dev/vda of=/dev/null bs=4k count=1 iflag=direct'}]}

@@ -3,16 +3,15 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, output, pair, with_config};
-use crate::support::require;
+use crate::support::needs;
 
 /// A connection between the members and a file in memory, which only memory can bring back.
 const START: &str = "mount -t tmpfs tmp /run; echo saved >/run/file; mkfifo /run/pipe; \
                      setsid sh -c 'nc b 7000 <>/run/pipe' >/dev/null 2>&1 & sleep 1";
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn a_restore_brings_back_processes_and_connections_also_from_an_archive() {
-    require("qemu");
     let project = pair(&json!({"boot_cache": false}), "");
     project.kitchen("create").succeeds();
     output(
@@ -57,10 +56,9 @@ fn a_restore_brings_back_processes_and_connections_also_from_an_archive() {
     );
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn members_that_are_paused_or_off_are_saved_and_run_after_the_restore() {
-    require("qemu");
     let steps = "
 {step: exec a, command: 'mount -t tmpfs tmp /run; touch /run/in-memory'}
 {step: exec b, command: 'touch /on-disk'}
@@ -76,10 +74,9 @@ restore second
     assert_nothing_is_left(&project);
 }
 
+#[needs("qemu")]
 #[test]
-#[ignore = "needs qemu"]
 fn reuse_continues_the_running_service_and_does_not_start_it_again() {
-    require("qemu");
     let rest = "
 platforms: [{name: vm}]
 suites:

@@ -2,7 +2,7 @@
 //! when the configuration does not have them any more.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, ignore_without, labelled, processes, require};
+use crate::support::{Project, ask_docker, labelled, needs, processes};
 
 const REST: &str = "
 provisioner: dummy
@@ -27,10 +27,9 @@ fn configure(project: &Project, driver: &str, rest: &str) {
     project.write("kitchen.yml", &format!("{driver}\n{rest}"));
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn a_machine_goes_as_it_came_when_its_driver_is_another_one() {
-    require("sandbox");
     for (command, rest) in [
         ("destroy", REST.to_owned()),
         ("test", REST.to_owned()),
@@ -54,10 +53,9 @@ fn a_machine_goes_as_it_came_when_its_driver_is_another_one() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn containers_and_their_network_go_when_the_driver_is_another_one() {
-    require("docker");
     let rest = format!("{REST}{PAIR}");
     let project = project(BUSYBOX, &rest);
     project.kitchen("create").succeeds();
@@ -94,10 +92,9 @@ fn other_commands_leave_a_machine_of_another_driver_alone() {
     assert!(project.read(".kitchen/a-host.yml").contains("exec"));
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn an_instance_that_was_renamed_is_named_and_removed() {
-    require("sandbox");
     for remove in ["destroy", "destroy all", "destroy a-host", "gc --yes"] {
         let project = project("driver: sandbox", REST);
         project.kitchen("create").succeeds();
@@ -128,7 +125,7 @@ fn an_instance_that_was_renamed_is_named_and_removed() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_member_that_was_renamed_goes_with_its_cluster() {
     for command in ["destroy", "test", "destroy pair-host"] {
@@ -144,10 +141,9 @@ fn a_member_that_was_renamed_goes_with_its_cluster() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn a_cluster_that_was_renamed_or_removed_is_removed_with_what_its_members_shared() {
-    require("sandbox");
     let pair = format!("{REST}{PAIR}");
     for remove in ["destroy", "test", "gc --yes"] {
         let project = project("driver: sandbox", &pair);
@@ -225,10 +221,9 @@ fn what_another_file_of_kitchen_yaml_describes_is_left_alone() {
     );
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_renamed_project_removes_its_containers_and_their_network() {
-    require("docker");
     let rest = format!("{REST}{PAIR}");
     let (old, new) = (project(BUSYBOX, &rest), project(BUSYBOX, &rest));
     old.kitchen("create").succeeds();
@@ -238,10 +233,9 @@ fn a_renamed_project_removes_its_containers_and_their_network() {
     assert_eq!(labelled(&old), [""; 0]);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
-    require("docker");
     let project = Project::new();
     let socket = project.path().join("socket");
     let host = ask_docker(&[
@@ -261,7 +255,7 @@ fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
     assert_eq!(labelled(&project), [""; 0]);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_copy_of_a_project_leaves_the_sandboxes_of_the_original_alone() {
     let (original, copy) = (

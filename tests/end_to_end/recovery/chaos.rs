@@ -6,7 +6,7 @@ use std::path::Path;
 
 use banquet_chaos::{Driver, Kind, Plan};
 
-use crate::support::require;
+use crate::support::needs;
 
 const KITCHEN: &str = env!("CARGO_BIN_EXE_kitchen");
 
@@ -36,11 +36,9 @@ fn play(kitchen: &Path, driver: Driver, counts: &[(Kind, u32)]) {
     assert!(hits > 0, "nothing was hit: {figures}");
 }
 
+#[needs("nftables", "sandbox")]
 #[test]
-#[ignore = "needs nftables, sandbox"]
 fn sandboxes_survive_kills_signals_full_disks_and_changes() {
-    require("sandbox");
-    require("nftables");
     survives(
         Driver::Sandbox,
         &[
@@ -53,10 +51,9 @@ fn sandboxes_survive_kills_signals_full_disks_and_changes() {
     );
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn containers_survive_kills_signals_and_changes() {
-    require("docker");
     survives(
         Driver::Docker,
         &[
@@ -71,38 +68,32 @@ fn containers_survive_kills_signals_and_changes() {
 /// `BANQUET_FAULT_ROUNDS` replaces the number of rounds, which have five kills each.
 fn survives_faults(kitchen: &Path, driver: Driver, rounds: u32) {
     // Only root can list the tables of a container.
-    require("nftables");
-    require("root");
     let rounds = std::env::var("BANQUET_FAULT_ROUNDS").map_or(rounds, |it| it.parse().unwrap());
     play(kitchen, driver, &[(Kind::Fault, rounds)]);
 }
 
+#[needs("nftables", "root", "sandbox")]
 #[test]
-#[ignore = "needs nftables, root, sandbox"]
 fn sandboxes_work_again_after_kills_under_faults() {
-    require("sandbox");
     survives_faults(KITCHEN.as_ref(), Driver::Sandbox, 7);
 }
 
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn containers_work_again_after_kills_under_faults() {
-    require("docker");
     survives_faults(KITCHEN.as_ref(), Driver::Docker, 4);
 }
 
+#[needs("compose", "nftables", "root")]
 #[test]
-#[ignore = "needs compose, nftables, root"]
 fn services_work_again_after_kills_under_faults() {
-    require("compose");
     survives_faults(KITCHEN.as_ref(), Driver::Compose, 2);
 }
 
 /// Without a route and CAP_SYS_ADMIN, the kitchen does everything through helper containers.
+#[needs("docker", "nftables", "root")]
 #[test]
-#[ignore = "needs docker, nftables, root"]
 fn helpers_work_again_after_kills_under_faults() {
-    require("docker");
     let directory = tempfile::tempdir().unwrap();
     let wrapper = directory.path().join("kitchen");
     let script = format!(

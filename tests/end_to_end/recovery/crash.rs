@@ -1,7 +1,7 @@
 //! A kill -9 of `kitchen` at any moment leaves nothing that `kitchen destroy` does not find.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, labelled, processes, require};
+use crate::support::{Project, labelled, needs, processes};
 
 const CLUSTER: &str = "
 provisioner: {name: shell, command: 'sleep 600'}
@@ -28,10 +28,9 @@ fn killed(driver: &str, moment: &str, lose_state: bool) -> Project {
     project
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn nothing_is_left_of_a_sandbox() {
-    require("sandbox");
     for moment in [
         "Creating <a-host>",
         "Creating <c-host>",
@@ -46,10 +45,9 @@ fn nothing_is_left_of_a_sandbox() {
     }
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn nothing_is_left_of_docker() {
-    require("docker");
     let driver = "{name: docker, image: 'banquet/busybox:1', pull: never}";
     for moment in [
         "Creating <a-host>",

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::support::{Project, is_junit, require};
+use crate::support::{Project, is_junit, needs};
 
 /// A small disk, for as long as this lives.
 struct Disk(PathBuf);
@@ -60,12 +60,9 @@ fn machines(project: &Path) -> usize {
     ours.count()
 }
 
+#[needs("xmllint", "root", "sandbox")]
 #[test]
-#[ignore = "needs xmllint, root, sandbox"]
 fn a_run_whose_disk_fills_says_so_and_its_machines_are_found() {
-    require("root");
-    require("sandbox");
-    require("xmllint");
     let project = Project::new().file("kitchen.yml", &talkative("sandbox"));
     let disk = Disk::on(&project, ".kitchen", 400);
     project
@@ -112,11 +109,9 @@ fn assert_unfinished(project: &Project) {
 }
 
 /// A driver that forgets in the state file what it has removed.
+#[needs("docker", "root")]
 #[test]
-#[ignore = "needs docker, root"]
 fn containers_are_destroyed_without_any_room() {
-    require("root");
-    require("docker");
     let driver = "{name: docker, image: 'banquet/busybox:1', pull: never}";
     let project = Project::new().file("kitchen.yml", &talkative(driver));
     let disk = Disk::on(&project, ".kitchen", 4000);
@@ -131,11 +126,9 @@ fn containers_are_destroyed_without_any_room() {
     drop(disk);
 }
 
+#[needs("xmllint", "root")]
 #[test]
-#[ignore = "needs xmllint, root"]
 fn a_record_that_finds_no_room_changes_no_verdict() {
-    require("root");
-    require("xmllint");
     let text = talkative("exec").replace(
         "verifier: dummy",
         "verifier: {name: shell, command: 'true'}",
@@ -157,10 +150,9 @@ fn a_record_that_finds_no_room_changes_no_verdict() {
     drop(disk);
 }
 
+#[needs("time", "root")]
 #[test]
-#[ignore = "slow, needs root"]
 fn a_report_that_finds_no_room_fails_the_command() {
-    require("root");
     let project = Project::new().file("kitchen.yml", &talkative("exec"));
     let disk = Disk::on(&project, "out", 40);
     project
@@ -192,10 +184,9 @@ fn standard_output_that_finds_no_room_fails_the_command() {
     project.kitchen("runs").succeeds().prints("passed");
 }
 
+#[needs("time", "root")]
 #[test]
-#[ignore = "slow, needs root"]
 fn blocks_that_find_no_room_are_shown_as_they_come() {
-    require("root");
     // More than a mebibyte is held back in a temporary file.
     let text = "driver: exec\nverifier: dummy\nplatforms: [{name: x}]\nsuites: [{name: a}, {name: b}]\n\
          provisioner: {name: shell, command: 'seq -f \"line %.0f of a very long tale indeed\" 40000'}\n";

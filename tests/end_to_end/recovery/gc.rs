@@ -4,7 +4,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, ask_docker, ignore_without, labelled, processes, require};
+use crate::support::{Project, ask_docker, labelled, needs, processes};
 
 const CLUSTER: &str = "
 provisioner: {name: shell, command: 'sleep 600'}
@@ -80,7 +80,7 @@ impl Drop for Foreign {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_killed_run_whose_state_is_lost_is_found_in_the_sandbox() {
     let project = sandbox(CLUSTER);
@@ -112,7 +112,7 @@ fn a_killed_run_whose_state_is_lost_is_found_in_the_sandbox() {
         .prints("Nothing was left behind");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_killed_run_is_cleared_away_whatever_it_had_made() {
     let project = sandbox(CLUSTER);
@@ -140,7 +140,7 @@ fn a_killed_run_is_cleared_away_whatever_it_had_made() {
     assert!(!project.has(".kitchen/clusters/trio-host.yml"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn what_is_in_use_stays_and_what_the_configuration_dropped_goes() {
     let suites = |names: &str| format!("driver: sandbox\n{INSTANCES}\nsuites: [{names}]\n");
@@ -168,7 +168,7 @@ fn what_is_in_use_stays_and_what_the_configuration_dropped_goes() {
     project.kitchen("list").succeeds().prints("<Not Created>");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn what_a_live_lock_holds_stays() {
     let project = sandbox(CLUSTER);
@@ -191,10 +191,9 @@ fn what_a_live_lock_holds_stays() {
     assert_eq!(processes(&project), 0);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn docker_loses_what_is_ours_and_nothing_else() {
-    require("docker");
     let foreign = [
         Foreign::new("org.banquet.project=0123456789abcdef"),
         Foreign::new("somebody=else"),
@@ -221,47 +220,6 @@ fn docker_loses_what_is_ours_and_nothing_else() {
 }
 
 #[test]
-#[ignore = "needs docker"]
-fn a_container_that_was_replaced_goes_alone() {
-    require("docker");
-    let project = docker(&format!("{INSTANCES}\nsuites: [{{name: web}}]\n"));
-    project.kitchen("create").succeeds();
-    let first = labelled(&project);
-    lose_everything(&project);
-    project.kitchen("create").succeeds();
-    let both = labelled(&project);
-    assert_eq!((first.len(), both.len()), (1, 2));
-    let listed = project.kitchen("gc --json").succeeds();
-    let json: serde_json::Value = serde_json::from_str(&listed.out).expect("JSON");
-    let mut outcomes: Vec<_> = json["things"].as_array().expect("things").iter().collect();
-    outcomes.sort_by_key(|thing| thing["outcome"].to_string());
-    assert_eq!(
-        (&outcomes[0]["outcome"], &outcomes[0]["class"]),
-        (&"kept".into(), &"in_use".into())
-    );
-    assert_eq!(
-        (&outcomes[1]["outcome"], &outcomes[1]["class"]),
-        (&"left".into(), &"replaced".into())
-    );
-    for thing in outcomes {
-        assert_eq!(thing["fate"], thing["outcome"]);
-        assert_eq!(thing["standing"], thing["class"]);
-    }
-    project
-        .kitchen("gc --yes")
-        .succeeds()
-        .prints("Removed container banquet-web-host");
-    let after = labelled(&project);
-    assert_eq!(after.len(), 1);
-    assert!(
-        !first.contains(&after[0]),
-        "the one that the state knows stays"
-    );
-    project.kitchen("exec -c true").succeeds();
-    project.kitchen("destroy").succeeds();
-}
-
-#[test]
 fn an_engine_that_is_away_is_a_failure_only_where_it_is_used() {
     let nowhere = "unix:///nonexistent/docker.sock";
     let suites = "suites: [{name: a}]";
@@ -280,4 +238,48 @@ fn an_engine_that_is_away_is_a_failure_only_where_it_is_used() {
     used.kitchen("gc")
         .exits(20)
         .complains("/nonexistent/docker.sock");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn a_container_that_was_replaced_goes_alone() {
+        let project = docker(&format!("{INSTANCES}\nsuites: [{{name: web}}]\n"));
+        project.kitchen("create").succeeds();
+        let first = labelled(&project);
+        lose_everything(&project);
+        project.kitchen("create").succeeds();
+        let both = labelled(&project);
+        assert_eq!((first.len(), both.len()), (1, 2));
+        let listed = project.kitchen("gc --json").succeeds();
+        let json: serde_json::Value = serde_json::from_str(&listed.out).expect("JSON");
+        let mut outcomes: Vec<_> = json["things"].as_array().expect("things").iter().collect();
+        outcomes.sort_by_key(|thing| thing["outcome"].to_string());
+        assert_eq!(
+            (&outcomes[0]["outcome"], &outcomes[0]["class"]),
+            (&"kept".into(), &"in_use".into())
+        );
+        assert_eq!(
+            (&outcomes[1]["outcome"], &outcomes[1]["class"]),
+            (&"left".into(), &"replaced".into())
+        );
+        for thing in outcomes {
+            assert_eq!(thing["fate"], thing["outcome"]);
+            assert_eq!(thing["standing"], thing["class"]);
+        }
+        project
+            .kitchen("gc --yes")
+            .succeeds()
+            .prints("Removed container banquet-web-host");
+        let after = labelled(&project);
+        assert_eq!(after.len(), 1);
+        assert!(
+            !first.contains(&after[0]),
+            "the one that the state knows stays"
+        );
+        project.kitchen("exec -c true").succeeds();
+        project.kitchen("destroy").succeeds();
+    }
 }

@@ -1,7 +1,7 @@
 //! Ctrl-C, SIGTERM and a closed terminal end a run in order and clean up by the `--destroy` rule.
 #![cfg(unix)]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn project() -> Project {
     Project::new().file(
@@ -96,10 +96,9 @@ fn run_under_nohup_survives_sighup() {
     assert!(output.status.success(), "{output:?}");
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn closed_terminal_ends_the_run_with_its_cleanup_and_reports() {
-    require("python3");
     let script = "
 import os, pty, sys
 child, terminal = pty.fork()

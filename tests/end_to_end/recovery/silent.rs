@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::os::unix::net::UnixListener;
 use std::time::{Duration, Instant};
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 
 const REST: &str = "
 kitchen: {destroy_timeout: 2s}
@@ -59,8 +59,8 @@ fn of_docker() -> (Project, UnixListener, String) {
     (project.env("DOCKER_HOST", &host), listener, host)
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn an_engine_of_docker() {
     let (project, _listener, host) = of_docker();
     let state = format!("---\ncontainer_id: abc\ndocker_host: {host}\nlast_action: create\n");
@@ -88,8 +88,8 @@ fn an_engine_of_docker_and_a_signal() {
     );
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn an_ssh_server() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
@@ -113,8 +113,8 @@ fn an_ssh_server() {
     project.kitchen("gc").succeeds();
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_vagrant() {
     let project = Project::new().script("vagrant", "#!/bin/sh\nexec sleep 600\n");
     let vagrant = project.path().join("vagrant").display().to_string();

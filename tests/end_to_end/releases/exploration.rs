@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::stores::stored_projects;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn read_results(project: &Project) -> Value {
     serde_json::from_str(&project.read(".kitchen/explore/last.json")).unwrap()
@@ -44,10 +44,9 @@ fn a_reproducer_reads_its_secret_file() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn stored_exploration_is_resumed_with_its_finding() {
-    require("sandbox");
     for project in stored_projects("explore") {
         let before = read_results(&project);
         let resumed = project.kitchen("explore --resume --budget 1s");
@@ -65,10 +64,9 @@ fn stored_exploration_is_resumed_with_its_finding() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn stored_reproducer_fails_until_its_bug_is_fixed() {
-    require("sandbox");
     for project in projects_with_reproducer("explore") {
         project.kitchen("test --destroy=always").exits(10);
         project.env("FIXED", "1").kitchen("test --gate").succeeds();

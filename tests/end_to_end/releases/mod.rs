@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::support::{Project, is_junit, require};
+use crate::support::{Project, is_junit, needs};
 
 /// The folder of a release.
 struct Release {
@@ -196,8 +196,8 @@ fn stored_runs_are_reported_in_every_format() {
     }
 }
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn junit_reports_of_stored_runs_match_the_schema() {
     for release in releases() {
         let project = release.stored_project();
@@ -261,11 +261,9 @@ fn stored_snapshots_are_listed_and_restored() {
     assert!(restored > 0);
 }
 
+#[needs("python3", "make")]
 #[test]
-#[ignore = "needs python3, make"]
 fn released_plugins_run_a_cluster() {
-    require("python3");
-    require("make");
     let project = last_release().plugin_project();
     project.kitchen("doctor").succeeds();
     project
@@ -274,12 +272,9 @@ fn released_plugins_run_a_cluster() {
         .prints("ok: test_failover.Failover.test_web1_is_gone");
 }
 
+#[needs("python3", "make", "sandbox")]
 #[test]
-#[ignore = "needs python3, make, sandbox"]
 fn released_plugins_pass_the_conformance_suite() {
-    require("python3");
-    require("make");
-    require("sandbox");
     let project = last_release().plugin_project();
     for name in ["process", "make", "pyunit"] {
         project

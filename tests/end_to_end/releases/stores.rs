@@ -7,7 +7,7 @@ use banquet_test_kit::serve::Server;
 use serde_json::Value;
 
 use super::json;
-use crate::support::{Project, labelled, require};
+use crate::support::{Project, labelled, needs};
 
 /// `project` with the variables that the projects of `tests/releases/stores` use.
 pub fn with_variables(project: Project) -> Project {
@@ -198,10 +198,9 @@ fn metal_hosts_are_listed_and_their_leases_are_found_without_a_state() {
     }
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn a_compose_member_is_created_again_from_the_stored_model() {
-    require("compose");
     for project in stored_projects("compose") {
         assert_both_are_converged(&project);
         let read_model = || -> Value {
@@ -220,10 +219,9 @@ fn a_compose_member_is_created_again_from_the_stored_model() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn terraform_deployment_is_destroyed_from_the_stored_record() {
-    require("opentofu");
     for project in stored_projects("terraform") {
         let project = banquet_test_kit::opentofu::offline(project);
         // Only the record still has the variable that the module demands.

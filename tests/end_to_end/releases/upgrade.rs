@@ -11,12 +11,11 @@ use serde_json::json;
 use super::stores::with_variables;
 use crate::serve::shop;
 use crate::serve::sites::{Central, messages};
-use crate::support::{Project, ask_docker, labelled, project_id, require};
+use crate::support::{Project, ask_docker, labelled, needs, project_id};
 
 /// `.ci/run releases` builds them.
 fn released_programs() -> Vec<PathBuf> {
-    let found = std::env::var_os("BANQUET_RELEASES").ok_or("BANQUET_RELEASES is not set");
-    let folder = banquet_test_kit::require_with("released-kitchen", found);
+    let folder = std::env::var_os("BANQUET_RELEASES").unwrap();
     let releases = std::fs::read_dir(folder).unwrap();
     let programs: Vec<_> = releases
         .map(|it| it.unwrap().path().join("kitchen"))
@@ -61,10 +60,9 @@ fn take_over(project: Project, released: PathBuf) -> Project {
     project
 }
 
+#[needs("compose", "released-kitchen")]
 #[test]
-#[ignore = "needs compose, released-kitchen"]
 fn compose_cluster_is_taken_over() {
-    require("compose");
     for released in released_programs() {
         let project = take_over(new_project("compose"), released);
         assert_eq!(labelled(&project), Vec::<String>::new());
@@ -97,10 +95,9 @@ impl Drop for ExternalVolume {
     }
 }
 
+#[needs("compose", "released-kitchen")]
 #[test]
-#[ignore = "needs compose, released-kitchen"]
 fn compose_cluster_with_shared_mounts_is_used_and_destroyed_without_harm() {
-    require("compose");
     let mut programs = released_programs();
     // The last release that shared mounts by default.
     programs.retain(|program| program.ends_with("b765bae/kitchen"));
@@ -133,10 +130,9 @@ fn compose_cluster_with_shared_mounts_is_used_and_destroyed_without_harm() {
     assert_intact();
 }
 
+#[needs("compose", "released-kitchen")]
 #[test]
-#[ignore = "needs compose, released-kitchen"]
 fn compose_cluster_keeps_its_private_copies_and_is_upgraded() {
-    require("compose");
     for released in programs_that_recorded("compose-release") {
         let project = new_project("compose-release").program(released);
         project.kitchen("converge").succeeds();
@@ -154,10 +150,9 @@ fn compose_cluster_keeps_its_private_copies_and_is_upgraded() {
     }
 }
 
+#[needs("compose", "released-kitchen")]
 #[test]
-#[ignore = "needs compose, released-kitchen"]
 fn compose_volumes_stay_full_until_this_build_heals_them() {
-    require("compose");
     let write = "exec pair-a-p -c 'head -c 100000 /dev/zero > /data/rows'";
     for released in programs_that_recorded("compose-memory") {
         let project = new_project("compose-memory").program(released);
@@ -173,10 +168,9 @@ fn compose_volumes_stay_full_until_this_build_heals_them() {
     }
 }
 
+#[needs("compose", "released-kitchen")]
 #[test]
-#[ignore = "needs compose, released-kitchen"]
 fn failed_compose_test_is_resumed() {
-    require("compose");
     let steps =
         "converge a b, {step: exec a, command: mkdir /once}, {step: run, command: test -e fixed}";
     for released in released_programs() {
@@ -192,19 +186,17 @@ fn failed_compose_test_is_resumed() {
     }
 }
 
+#[needs("qemu", "released-kitchen")]
 #[test]
-#[ignore = "needs qemu, released-kitchen"]
 fn qemu_cluster_is_taken_over() {
-    require("qemu");
     for released in released_programs() {
         crate::qemu::assert_nothing_is_left(&take_over(new_project("qemu"), released));
     }
 }
 
+#[needs("qemu", "released-kitchen")]
 #[test]
-#[ignore = "needs qemu, released-kitchen"]
 fn qemu_cluster_keeps_its_faults_and_takes_new_ones() {
-    require("qemu");
     for released in released_programs() {
         let project = new_project("qemu").program(released);
         project.kitchen("converge").succeeds();
@@ -226,10 +218,9 @@ fn qemu_cluster_keeps_its_faults_and_takes_new_ones() {
     }
 }
 
+#[needs("metal", "released-kitchen")]
 #[test]
-#[ignore = "needs metal, released-kitchen"]
 fn metal_cluster_is_taken_over() {
-    require("metal");
     for released in released_programs() {
         let lab = Lab::start("--light 2");
         let _project = take_over(lab.enter(new_project("metal")), released);
@@ -237,8 +228,8 @@ fn metal_cluster_is_taken_over() {
     }
 }
 
+#[needs("released-kitchen")]
 #[test]
-#[ignore = "needs released-kitchen"]
 fn a_release_respects_the_leases_of_this_build() {
     for released in released_programs() {
         let holder = new_project("pool");
@@ -250,8 +241,8 @@ fn a_release_respects_the_leases_of_this_build() {
     }
 }
 
+#[needs("released-kitchen")]
 #[test]
-#[ignore = "needs released-kitchen"]
 fn site_with_the_server_of_e52765d_can_be_watched() {
     let programs = released_programs().into_iter();
     for released in programs.filter(|it| it.ends_with("e52765d/kitchen")) {
@@ -288,10 +279,9 @@ fn site_with_the_server_of_e52765d_can_be_watched() {
     }
 }
 
+#[needs("released-kitchen", "sandbox")]
 #[test]
-#[ignore = "needs released-kitchen, sandbox"]
 fn faults_on_one_port_stay_until_this_build_heals_them() {
-    require("sandbox");
     let mut programs = released_programs();
     // It had no faults on ports.
     programs.retain(|program| !program.ends_with("e52765d/kitchen"));

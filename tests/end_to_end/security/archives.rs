@@ -9,7 +9,7 @@ use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
 use proptest::prelude::*;
 use tar::{EntryType, Header};
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const KINDS: [EntryType; 8] = [
     EntryType::Regular,
@@ -191,7 +191,7 @@ fn project(driver: &str) -> Project {
     Project::new().file("kitchen.yml", &text)
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_sandbox_brings_no_set_user_bits_home() {
     let project = project("sandbox");
@@ -199,7 +199,7 @@ fn a_sandbox_brings_no_set_user_bits_home() {
     project.kitchen("destroy").succeeds();
 }
 
-#[ignore_without("sandbox", "user-sandbox")]
+#[needs("sandbox", "user-sandbox")]
 #[test]
 fn a_sandbox_of_an_ordinary_user_brings_no_set_user_bits_home() {
     let project = project("sandbox").as_ordinary_user();
@@ -207,11 +207,14 @@ fn a_sandbox_of_an_ordinary_user_brings_no_set_user_bits_home() {
     project.kitchen("destroy").succeeds();
 }
 
-#[test]
-#[ignore = "needs docker"]
-fn a_container_brings_no_set_user_bits_home() {
-    require("docker");
-    let project = project("{name: docker, image: 'banquet/busybox:1', pull: never}");
-    brings_home_nothing_wicked(&project);
-    project.kitchen("destroy").succeeds();
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn a_container_brings_no_set_user_bits_home() {
+        let project = project("{name: docker, image: 'banquet/busybox:1', pull: never}");
+        brings_home_nothing_wicked(&project);
+        project.kitchen("destroy").succeeds();
+    }
 }

@@ -5,7 +5,7 @@ use std::io::Read;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const CLUSTER: &str = "
 driver: sandbox
@@ -25,7 +25,7 @@ fn with(wicked: &str) -> Project {
     Project::new().file("kitchen.yml", &CLUSTER.replace("WICKED", wicked))
 }
 
-#[ignore_without("sandbox", "user-sandbox")]
+#[needs("sandbox", "user-sandbox")]
 #[test]
 fn a_fifo_in_the_place_of_the_hosts_file_stops_nobody() {
     let wicked = || with("rm -f /etc/hosts; mkfifo /etc/hosts");
@@ -41,7 +41,7 @@ fn passes_a_fifo(project: &Project) {
     project.kitchen("destroy").succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_hosts_file_of_two_gigabytes_is_refused_and_not_read() {
     let project = with("truncate -s 2G /etc/hosts");
@@ -57,10 +57,9 @@ fn a_hosts_file_of_two_gigabytes_is_refused_and_not_read() {
 
 /// A tool of the machine without end, while its output is fetched: memory stays flat, and the
 /// command ends by SIGTERM.
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_download_without_end_ends_by_sigterm() {
-    require("docker");
     // The machine's own `tar` complains without end.
     let endless = "printf \"#!/bin/sh\\necho begun; while :; do echo complaint >&2; done\\n\" > /bin/tar.new; \
         chmod 755 /bin/tar.new; mv /bin/tar.new /bin/tar";
@@ -81,7 +80,7 @@ fn a_download_without_end_ends_by_sigterm() {
 
 /// Standard output and standard error without end: both are printed as they come, and neither may
 /// keep a signal from its turn.
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn exec_of_a_command_that_prints_without_end_ends_by_sigterm() {
     let project = Project::new().file(
@@ -103,10 +102,9 @@ fn exec_of_a_command_that_prints_without_end_ends_by_sigterm() {
 }
 
 /// A template that waits for ever in Ruby: it holds a fifo open, which closes when it ends.
+#[needs("ruby")]
 #[test]
-#[ignore = "needs ruby"]
 fn a_template_in_ruby_ends_with_the_kitchen() {
-    require("ruby");
     let template = "<% held = File.open('held', 'w'); held.syswrite('.'); File.read('never') %>";
     let project = Project::new().file("kitchen.yml", template);
     for fifo in ["held", "never"] {
@@ -125,10 +123,9 @@ fn a_template_in_ruby_ends_with_the_kitchen() {
     read.expect("Ruby ends with the kitchen").expect("an end");
 }
 
+#[needs("ruby")]
 #[test]
-#[ignore = "needs ruby"]
 fn a_template_in_ruby_does_not_fill_the_memory() {
-    require("ruby");
     let template = "<% File.open('/dev/zero').read(5_000_000_000) %>";
     let project = Project::new().file("kitchen.yml", template);
     project.kitchen("list").exits(3).complains("NoMemoryError");

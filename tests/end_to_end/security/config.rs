@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::support::{Project, Ran, ignore_without};
+use crate::support::{Project, Ran, needs};
 
 const BASE: &str = "driver: dummy
 provisioner: {name: shell, command: COMMAND}
@@ -26,7 +26,7 @@ fn refused(ran: Ran) -> Ran {
     ran
 }
 
-#[ignore_without("ordinary-user")]
+#[needs("ordinary-user")]
 #[test]
 fn a_kitchen_yml_that_is_no_regular_file_is_refused() {
     for what in ["fifo", "/dev/zero", "directory"] {

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use banquet_sdk::names::{Claim, is_harmful};
 use proptest::prelude::*;
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const KITCHEN: &str = "
 driver: sandbox
@@ -64,7 +64,7 @@ fn is_unharmed(project: &Project) {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_forged_label_removes_no_directory_and_makes_no_lock() {
     let project = Project::new().file("kitchen.yml", KITCHEN);
@@ -81,7 +81,7 @@ fn a_forged_label_removes_no_directory_and_makes_no_lock() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn a_forged_name_that_is_a_name_makes_no_lock_and_no_directory() {
     let project = Project::new().file("kitchen.yml", KITCHEN);
@@ -91,7 +91,7 @@ fn a_forged_name_that_is_a_name_makes_no_lock_and_no_directory() {
     assert!(!project.has(".kitchen/clusters/never-configured"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn labels_reach_no_terminal_as_they_are() {
     let project = Project::new().file("kitchen.yml", KITCHEN);

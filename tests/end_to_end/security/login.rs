@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const LOCAL: &str = "\
 driver: exec
@@ -34,7 +34,6 @@ fn shown(project: &Project, keys: &str, after: &str) -> String {
 }
 
 fn project(config: &str) -> Project {
-    require("terminal");
     let project = Project::new().file("kitchen.yml", config);
     project.kitchen("create").succeeds();
     project
@@ -46,7 +45,7 @@ const PUSH: &str = "stty -echo; perl -e 'for my $key (split //, \"push\".\"ed-ke
 const NEXT: &str = "perl -e '$SIG{ALRM} = sub { print \"nothing came\\n\"; exit }; alarm 2; \
                     my $line = <STDIN>; print \"came: $line\"'";
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn keys_cannot_be_pushed_into_the_terminal_of_whom_logs_in() {
     let project = project(LOCAL);
@@ -55,7 +54,7 @@ fn keys_cannot_be_pushed_into_the_terminal_of_whom_logs_in() {
     assert!(said.contains("nothing came"), "{said}");
 }
 
-#[ignore_without("sandbox", "terminal")]
+#[needs("sandbox", "terminal")]
 #[test]
 fn a_sandbox_cannot_push_keys_either() {
     let project = project(&LOCAL.replace("exec", "sandbox"));
@@ -64,7 +63,7 @@ fn a_sandbox_cannot_push_keys_either() {
     project.kitchen("destroy").succeeds();
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn a_login_ended_by_a_signal_leaves_the_terminal_as_it_was() {
     let project = project(LOCAL);
@@ -79,7 +78,7 @@ fn a_login_ended_by_a_signal_leaves_the_terminal_as_it_was() {
     }
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn a_new_size_of_the_window_is_passed_on() {
     let project = project(LOCAL);

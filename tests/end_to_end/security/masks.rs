@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, is_junit, require};
+use crate::support::{Project, is_junit, needs};
 
 /// Values that must appear nowhere, by where the kitchen learns of them.
 const SECRETS: [&str; 11] = [
@@ -116,8 +116,8 @@ fn note_in_the_state(project: &Project) {
     );
 }
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn no_secret_leaves_a_run_by_any_way() {
     let project = project();
     let created = project.kitchen("create").succeeds();
@@ -144,7 +144,6 @@ fn no_secret_leaves_a_run_by_any_way() {
         let text = String::from_utf8_lossy(&std::fs::read(path).expect("a file")).into_owned();
         says_nothing(&path.display().to_string(), &text);
     }
-    require("xmllint");
     is_junit(&project.read("out/junit.xml"));
 }
 

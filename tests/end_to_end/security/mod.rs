@@ -23,10 +23,4 @@ mod own_directory;
 mod private;
 #[cfg(unix)]
 mod published;
-#[cfg(target_os = "linux")]
-mod sandbox_boot;
-#[cfg(target_os = "linux")]
-mod sandbox_isolation;
-#[cfg(target_os = "linux")]
-mod sandbox_private_files;
 mod unsafe_code;

@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::PathBuf;
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const KITCHEN: &str = "
 driver: exec
@@ -122,7 +122,7 @@ fn a_link_in_its_place_is_refused_before_anything_is_put_there() {
     assert_eq!(listed(&project, "waiting").len(), 1);
 }
 
-#[ignore_without("root", "ordinary-user")]
+#[needs("root", "ordinary-user")]
 #[test]
 fn a_directory_of_another_user_is_refused() {
     let (project, _) = project();

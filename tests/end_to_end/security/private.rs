@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const CONFIG: &str = "
 driver: exec
@@ -50,7 +50,7 @@ fn generous(project: &Project, arguments: &str) -> std::process::Output {
     command.output().expect("the command runs")
 }
 
-#[ignore_without("ordinary-user")]
+#[needs("ordinary-user")]
 #[test]
 fn nobody_else_reads_the_kitchens_files_whatever_the_umask() {
     let project = Project::new()
@@ -100,7 +100,7 @@ fn converge_with_open_files() -> Project {
     project
 }
 
-#[ignore_without("ordinary-user")]
+#[needs("ordinary-user")]
 #[test]
 fn what_an_earlier_version_left_open_is_closed() {
     let project = converge_with_open_files();
@@ -113,7 +113,7 @@ fn what_an_earlier_version_left_open_is_closed() {
     assert!(generous(&project, "destroy").status.success());
 }
 
-#[ignore_without("ordinary-user", "root")]
+#[needs("ordinary-user", "root")]
 #[test]
 fn another_user_cannot_hold_a_lock_that_was_left_open() {
     let project = converge_with_open_files();

@@ -1,6 +1,6 @@
 //! What users commit or publish has no secret: the index of git, the directory of a run, and reports.
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn project(steps: &str) -> Project {
     let config = format!(
@@ -25,10 +25,9 @@ fn assert_not_published(project: &Project, secret: &str) {
     assert_eq!(output_of(project, &search), "");
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn git_takes_nothing_from_the_kitchen_directory() {
-    require("git");
     // Test Kitchen or an earlier release has made the directory of the second one.
     for project in [
         project(""),

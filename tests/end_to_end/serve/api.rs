@@ -3,14 +3,14 @@
 use std::process::Command;
 
 use banquet_test_kit::serve::{Server, eventually};
-use banquet_test_kit::{Directory, repository, require};
+use banquet_test_kit::{Directory, needs, repository};
 use serde_json::{Value, json};
 
 use super::{shop, shop_config, with_fault};
 use crate::support::is_junit;
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn the_junit_report_of_a_queued_run_matches_the_schema() {
     let project = shop("converge db, {step: run, command: echo hello}");
     let server = Server::start(&project, "");
@@ -265,11 +265,9 @@ fn variables_and_secrets_stay_in_their_project() {
     }
 }
 
+#[needs("openssl", "curl")]
 #[test]
-#[ignore = "needs openssl, curl"]
 fn https_works_with_a_certificate() {
-    require("openssl");
-    require("curl");
     let project = shop("converge db");
     let sh = |line: &str| {
         let output = Command::new("sh")
@@ -296,10 +294,9 @@ fn https_works_with_a_certificate() {
         .complains("use key with key");
 }
 
+#[needs("schemathesis")]
 #[test]
-#[ignore = "needs schemathesis"]
 fn schemathesis_finds_no_error() {
-    require("schemathesis");
     let project = shop("converge db, verify db");
     let server = Server::start(&project, "--max-queued 1000");
     let run = server.queue("test");

@@ -1,5 +1,6 @@
 //! Requests and options that the server refuses.
 
+use banquet_test_kit::needs;
 use banquet_test_kit::serve::Server;
 use serde_json::json;
 
@@ -189,8 +190,8 @@ fn a_broken_project_does_not_affect_another_and_shows_no_secret() {
     assert_eq!(server.await_end(&server.queue("test"))["status"], "passed");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_client_that_never_reads_holds_up_nobody() {
     let project = shop("{step: run, command: seq -f %01000.0f 20000}");
     let server = Server::start(&project, "");

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::net::TcpStream;
 
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, ignore_without};
+use banquet_test_kit::{Project, needs};
 use serde_json::json;
 
 use super::hosting::run_path;
@@ -44,8 +44,8 @@ multisuites:
     )
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn gate_applies_to_every_command_with_checks() {
     let config = local_config(
         "{step: wait db, command: 'false; test -d /', timeout: 3s}, converge db, verify db",
@@ -109,7 +109,7 @@ fn weak_pass_stays_visible_after_its_record_is_removed() {
     );
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn collected_files_are_masked_text_behind_the_token() {
     let project = with_files();

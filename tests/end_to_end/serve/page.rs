@@ -2,7 +2,7 @@
 
 use banquet_test_kit::chromium::Chromium;
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, require};
+use banquet_test_kit::{Project, needs};
 use base64::Engine;
 use serde_json::json;
 
@@ -45,11 +45,9 @@ fn resize(page: &mut Chromium, width: u32) {
     );
 }
 
+#[needs("chromium", "sandbox")]
 #[test]
-#[ignore = "needs chromium, sandbox"]
 fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
-    require("chromium");
-    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     let steps = "  - during: {heartbeat: {http: 'http://{{peers.web2.address}}:8080/', every: 100ms}}\n    \
                  steps: [partition db web2 | web1, approve heal the network?, heal]\n";
@@ -92,10 +90,9 @@ fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
     assert_eq!(page.complaints, [""; 0]);
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
-    require("chromium");
     let attack = "<img src=x onerror=alert(1)><script>alert(1)</script>";
     let project = shop(&format!(
         "{{step: run, command: 'echo \"{attack}\"; sleep 600', name: '{attack}'}}"
@@ -122,11 +119,9 @@ fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
     assert_eq!(page.complaints, [""; 0]);
 }
 
+#[needs("chromium", "sandbox")]
 #[test]
-#[ignore = "needs chromium, sandbox"]
 fn page_explains_a_failure_on_a_phone() {
-    require("chromium");
-    require("sandbox");
     let project = super::evidence::with_files();
     let server = Server::start(&project, "");
     server.await_end(&server.queue("test"));
@@ -165,10 +160,9 @@ fn page_explains_a_failure_on_a_phone() {
     assert_eq!(page.complaints, [""; 0]);
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn run_at_a_site_is_started_once_and_followed_across_an_outage() {
-    require("chromium");
     let project = shop(
         "approve go on?, {step: run, command: 'echo tick$((1)); until test -e go; do sleep 0.1; done; echo tick$((2))'}",
     );

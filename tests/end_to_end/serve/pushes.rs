@@ -1,7 +1,7 @@
 //! Every pushed head gets a true status, and its checkout leaves nothing.
 
 use banquet_test_kit::serve::eventually;
-use banquet_test_kit::{Project, require};
+use banquet_test_kit::{Project, needs};
 use serde_json::{Value, json};
 
 use super::evidence::{WEAK, local_config};
@@ -9,7 +9,6 @@ use super::hosting::{Forge, Hosting, SECRET, push, run_path};
 use super::{run_in, shop_config};
 
 fn github() -> Hosting {
-    require("git");
     Hosting::start("github")
 }
 
@@ -25,8 +24,8 @@ fn approve(hosting: &Hosting, run: &str) {
         .json(200);
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
     let mut hosting = github();
     hosting.forge.script().is_git_down = true;
@@ -41,8 +40,8 @@ fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
     assert_eq!(hosting.server.await_end(&run)["error"], Value::Null);
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn refused_status_is_shown_and_sent_again() {
     let hosting = github();
     hosting.forge.script().refusals = vec!["401 Unauthorized"; 1000];
@@ -59,8 +58,8 @@ fn refused_status_is_shown_and_sent_again() {
     });
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn newer_push_replaces_a_waiting_one_which_can_be_repeated() {
     let hosting = github();
     let first = hosting.deliver(&hosting.commit_config(&shop_config("approve go on?")));
@@ -92,8 +91,8 @@ fn newer_push_replaces_a_waiting_one_which_can_be_repeated() {
     );
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn interrupted_head_is_tested_after_a_restart() {
     for signal in ["TERM", "KILL"] {
         let mut hosting = github();
@@ -109,8 +108,8 @@ fn interrupted_head_is_tested_after_a_restart() {
     }
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn large_delivery_is_tested() {
     let hosting = github();
     let files = format!(
@@ -128,8 +127,8 @@ fn large_delivery_is_tested() {
     assert_eq!(hosting.result().1["state"], "success");
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn token_reaches_submodules_of_its_host_and_no_other_host() {
     let hosting = github();
     let other = Forge::start(hosting.sources.path().into());
@@ -159,11 +158,9 @@ fn token_reaches_submodules_of_its_host_and_no_other_host() {
     assert!(!other.script().has_seen_credentials);
 }
 
+#[needs("git", "ordinary-user")]
 #[test]
-#[ignore = "needs git, ordinary-user"]
 fn read_only_checkout_is_removed_and_its_files_stay() {
-    require("git");
-    require("ordinary-user");
     let hosting = Hosting::start_with("github", Project::as_ordinary_user);
     let steps = "{step: run, command: 'mkdir -p a/b && touch a/b/c && chmod 0 a/b && chmod 500 a'}, \
                  {workload: {command: echo invoke 1 add k 1}, check: {command: grep add}}";
@@ -177,10 +174,9 @@ fn read_only_checkout_is_removed_and_its_files_stay() {
     assert!(file.body.contains("invoke 1 add k 1"), "{}", file.body);
 }
 
+#[needs("docker", "git")]
 #[test]
-#[ignore = "needs docker, git"]
 fn checkout_leaves_no_image() {
-    require("docker");
     let hosting = github();
     let mark = format!("pushed{}", hosting.server.id());
     hosting.sources.write(

@@ -1,15 +1,14 @@
 //! Webhooks, with a local git repository and a scripted server in place of GitHub and GitLab.
 
 use banquet_sdk_tools::encoding::url_component;
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use super::hosting::{Hosting, SECRET, push};
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn a_push_to_github_tests_exactly_its_commit_and_reports_the_status() {
-    require("git");
     let hosting = Hosting::start("github");
     let (good, bad) = (hosting.commit("good"), hosting.commit("bad"));
     let as_form = format!("payload={}", url_component(&push(&bad)));
@@ -50,10 +49,9 @@ fn a_push_to_github_tests_exactly_its_commit_and_reports_the_status() {
     assert!(!hosting.server.log().contains("token-for-statuses"));
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn forged_repeated_and_foreign_deliveries_start_nothing() {
-    require("git");
     let mut hosting = Hosting::start("github");
     let body = push(&hosting.commit("good"));
     hosting.github("push", "1", "guess", &body).json(401);
@@ -94,10 +92,9 @@ fn forged_repeated_and_foreign_deliveries_start_nothing() {
     assert_eq!(hosting.server.get("runs").json(200)["total"], 1);
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn a_push_to_gitlab_needs_its_token_and_reports_the_status() {
-    require("git");
     let hosting = Hosting::start("gitlab");
     let commit = hosting.commit("bad");
     let deliver = |token| {

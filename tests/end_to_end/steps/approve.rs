@@ -1,6 +1,6 @@
 //! The step `approve` without the server.
 
-use banquet_test_kit::{Project, ignore_without};
+use banquet_test_kit::{Project, needs};
 use serde_json::Value;
 
 use crate::serve::shop;
@@ -41,7 +41,7 @@ fn the_option_approves_in_advance_and_the_record_says_so() {
     assert!(approval["ended"].is_string() && project.has("shipped"));
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn a_key_on_the_terminal_answers_unless_it_was_typed_ahead() {
     let project = asking().env("USER", "ada");
@@ -62,7 +62,7 @@ fn a_key_on_the_terminal_answers_unless_it_was_typed_ahead() {
     assert!(project.has("shipped"));
 }
 
-#[ignore_without("terminal")]
+#[needs("terminal")]
 #[test]
 fn an_unanswered_question_fails_at_its_timeout() {
     let project = shop("{step: approve, timeout: 1s}, {step: run, command: touch shipped}");

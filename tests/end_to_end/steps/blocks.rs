@@ -1,7 +1,7 @@
 //! Processes that run beside steps, and `--concurrency`.
 
 use crate::faults::undoing::dummies;
-use crate::support::Project;
+use crate::support::{Project, needs};
 
 #[test]
 fn what_runs_beside_steps_ends_with_them_and_either_failure_counts() {
@@ -26,8 +26,8 @@ fn what_runs_beside_steps_ends_with_them_and_either_failure_counts() {
     .exits(10);
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn concurrency_raises_how_many_members_are_created_at_once() {
     let each = |line: &str| String::from_iter((1..=20).map(|n| format!("{line}{n}\n")));
     let file = format!(

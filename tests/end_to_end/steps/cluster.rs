@@ -1,6 +1,6 @@
 //! What the steps of a cluster can do, on the embedded driver and on dummies.
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const DUMMIES: &str = "driver: {name: dummy, journal: journal}
 transport: dummy
@@ -92,7 +92,7 @@ fn clusters_run_at_the_same_time_when_asked() {
         .succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn all_conditions_are_waited_for() {
     let serve = "perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 80, Listen => 9, ReuseAddr => 1) or die; while (my $c = $s->accept) { while (<$c>) { last if /^\\r?$/ } print $c qq(HTTP/1.0 200 OK\\r\\n\\r\\nready\\n) }'";
@@ -110,7 +110,7 @@ fn all_conditions_are_waited_for() {
         .succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn members_know_each_other_by_every_way() {
     let steps = "  - step: exec a
@@ -170,7 +170,7 @@ suites: [{name: db}, {name: web}]
 multisuites: [{name: app, steps: [converge db, converge web, verify db]}]
 "#;
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
     let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);
@@ -181,7 +181,7 @@ fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
         .prints("KITCHEN_PEERS_FILE=/etc/kitchen/peers.json");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn the_log_of_a_member_stays_until_something_is_done_to_it() {
     let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);

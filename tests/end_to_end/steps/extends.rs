@@ -1,7 +1,7 @@
 //! `extends`: several scenarios on the same suites, each on its own machines.
 #![cfg(unix)]
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const SCENARIOS: &str = "platforms: [{name: host}]
 suites: [{name: web}, {name: db}]
@@ -13,7 +13,7 @@ multisuites:
   steps: [kill db, verify web]
 ";
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn both_scenarios_run_at_the_same_time_on_separate_machines() {
     let project = Project::new().file(
@@ -63,11 +63,9 @@ fn copies_are_listed_and_selected_by_their_names() {
         .complains("* failover-web-host");
 }
 
+#[needs("bats", "sandbox")]
 #[test]
-#[ignore = "needs bats, sandbox"]
 fn an_inherited_verify_runs_the_tests_of_its_own_multisuite() {
-    require("sandbox");
-    require("bats");
     let head = "driver: sandbox\nprovisioner: dummy\nverifier: bats\n";
     let test = |name: &str| format!("@test \"{name}\" {{\n  true\n}}\n");
     Project::new()

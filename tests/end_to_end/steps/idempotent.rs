@@ -1,7 +1,7 @@
 //! `idempotent: {files: true}`: a script needs no instrumentation.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 /// Writes the same on each run, apart from logs and what is excepted.
 const SAME: &str = "mkdir -p /srv/a /data /var/log; cd /srv/a; echo x | tee same text mode gone /data/in; \
@@ -29,24 +29,25 @@ fn names_the_changes_and_nothing_else(project: &Project) {
         .complains(changed);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn files_of_a_sandbox_are_compared() {
     names_the_changes_and_nothing_else(&project("sandbox"));
 }
 
+#[needs("time", "sandbox", "user-sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox, user-sandbox"]
 fn files_of_the_sandbox_of_an_ordinary_user_are_compared() {
-    require("sandbox");
-    require("user-sandbox");
     names_the_changes_and_nothing_else(&project("sandbox").as_ordinary_user());
 }
 
-#[test]
-#[ignore = "needs docker"]
-fn files_of_a_container_and_of_its_volume_are_compared() {
-    require("docker");
-    let driver = "{name: docker, image: 'banquet/busybox:1', pull: never, volume: /data}";
-    names_the_changes_and_nothing_else(&project(driver));
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn files_of_a_container_and_of_its_volume_are_compared() {
+        let driver = "{name: docker, image: 'banquet/busybox:1', pull: never, volume: /data}";
+        names_the_changes_and_nothing_else(&project(driver));
+    }
 }

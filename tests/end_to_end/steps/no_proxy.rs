@@ -1,7 +1,7 @@
 //! Requests to members bypass a proxy. Nothing listens on the proxy of these tests.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const PROXY: &str = "http://127.0.0.1:9";
 
@@ -12,12 +12,9 @@ fn project(config: &str) -> Project {
     project.no_other_env().env("PATH", &path)
 }
 
+#[needs("python3", "curl", "sandbox")]
 #[test]
-#[ignore = "needs python3, curl, sandbox"]
 fn members_are_reached_from_members_and_from_the_workstation() {
-    require("sandbox");
-    require("python3");
-    require("curl");
     let config = r#"
 driver: sandbox
 provisioner: {name: shell, command: "cd /etc; setsid python3 -m http.server 8080 >/dev/null 2>&1 &"}
@@ -50,10 +47,9 @@ multisuites:
         .prints("hook .lan,localhost,127.0.0.1,db,");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn containers_know_the_members_from_their_first_process_on() {
-    require("docker");
     let config = r#"
 driver: {name: docker, image: 'banquet/busybox:1'}
 provisioner: {name: shell, command: 'true'}

@@ -2,7 +2,7 @@
 //! member without a route: its address leads nowhere, and only its `dial` reaches its ports.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const DUMMIES: &str =
     "driver: {name: dummy, address: 127.0.0.9}\ntransport: {name: dummy, ports: [8080]}\n";
@@ -18,10 +18,9 @@ fn project(head: &str, web: &str, steps: &str) -> Project {
     )
 }
 
+#[needs("curl")]
 #[test]
-#[ignore = "needs curl"]
 fn commands_of_the_workstation_get_a_forwarded_port() {
-    require("curl");
     let head = format!(
         "{DUMMIES}faults:\n  told: {{local: true, set: './get {{{{member.ports.8080}}}}', \
          undo: './get {{{{member.ports.8080}}}} && touch undone'}}\n"
@@ -52,7 +51,7 @@ fn commands_of_the_workstation_get_a_forwarded_port() {
     assert!(project.has("undone"));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn members_and_routed_commands_get_the_address_of_the_peer() {
     let steps = r#"

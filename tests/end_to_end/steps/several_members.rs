@@ -1,6 +1,6 @@
 //! Steps that name several suites, a pattern or a role.
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 const CONFIG: &str = "\
 driver: exec
@@ -37,7 +37,7 @@ fn the_name_of_a_step_finds_the_tests_of_all_members() {
     assert_eq!(sorted_lines(&project, "names"), ["smoke", "smoke"]);
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn members_come_and_go_together_and_patterns_mean_those_that_exist() {
     let steps = "  steps:

@@ -1,7 +1,7 @@
 //! `release` and the step `upgrade`, on machines that are converged.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ignore_without};
+use crate::support::{Project, needs};
 
 /// Each converge appends its release to /srv/log of its member. The old kitchen file names another script.
 fn project(release: &str, steps: &str) -> Project {
@@ -24,7 +24,7 @@ fn project(release: &str, steps: &str) -> Project {
         .file("1.10/old.sh", &script("old"))
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn members_converge_with_the_files_and_variables_of_their_release() {
     let steps = "upgrade web1
@@ -47,7 +47,7 @@ fn members_converge_with_the_files_and_variables_of_their_release() {
     project.kitchen("destroy").succeeds();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn upgrade_that_changes_nothing_is_a_weak_pass() {
     project(".", "upgrade all\n{step: exec db, command: ls}")
@@ -56,7 +56,7 @@ fn upgrade_that_changes_nothing_is_a_weak_pass() {
         .prints("the upgrade to the working tree has changed no member");
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn probe_goes_on_throughout_the_steps_beside_it() {
     let steps = "{during: {probe: {command: test ! -e broken, count: 1, throughout: true}}, \

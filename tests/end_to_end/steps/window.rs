@@ -1,6 +1,7 @@
 //! `window` of `rolling`.
 
 use banquet_test_kit::Project;
+use banquet_test_kit::needs;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::serve::shop;
@@ -14,8 +15,8 @@ fn opening(from: Timestamp, options: &str) -> Project {
     ))
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_turn_begins_only_when_the_window_is_open() {
     let from = Timestamp::from_second(Timestamp::now().as_second() + 5).unwrap();
     let ran = opening(from, "").kitchen("test --format json").succeeds();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::support::{Project, ignore_without, require};
+use crate::support::{Project, needs};
 
 const REFUSAL: &str = "it has format 2, and the newest format that this kitchen knows is 1";
 
@@ -131,7 +131,7 @@ fn every_kind_of_step_that_a_release_passed_is_skipped_by_resume() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn sandbox_of_the_first_release_must_be_destroyed_and_created() {
     let config = "driver: sandbox\nplatforms: [{name: p}]\nsuites: [{name: a}]\n";
@@ -146,10 +146,9 @@ fn sandbox_of_the_first_release_must_be_destroyed_and_created() {
     }
 }
 
+#[needs("python3")]
 #[test]
-#[ignore = "needs python3"]
 fn newer_plugin_cache_is_named_and_not_overwritten() {
-    require("python3");
     let project = Project::new();
     project.kitchen("plugin new verifier port").succeeds();
     let config = "verifier: port\nplatforms: [{name: p}]\nsuites: [{name: a}]\n";

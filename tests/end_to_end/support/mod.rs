@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 
 pub use banquet_test_kit::memory::peak_kib;
 pub use banquet_test_kit::stand_ins::remote_engine::RemoteEngine;
-pub use banquet_test_kit::{Project, Ran, ask_docker, ignore_without, require, send_signal};
+pub use banquet_test_kit::{Project, Ran, ask_docker, needs, send_signal};
 pub use podman::Podman;
 pub use remains::{labelled, processes};
 
@@ -23,7 +23,6 @@ pub fn project_id(root: &std::path::Path) -> String {
 /// Whether a report is what Jenkins' JUnit plugin takes; `xmllint` is needed.
 #[track_caller]
 pub fn is_junit(text: &str) {
-    require("xmllint");
     let schema = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/schemas/junit-10.xsd");
     let mut check = Command::new("xmllint")
         .args(["--noout", "--nonet", "--huge", "--schema", schema, "-"])

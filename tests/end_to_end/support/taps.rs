@@ -5,13 +5,10 @@ use std::time::Duration;
 
 use banquet_test_kit::serve::eventually;
 
-use super::{Project, require};
+use super::Project;
 
 /// Kills `command` at thirty moments of its sweep, and then lets it pass. `members` has a process of each member.
 pub fn kill_thirty_sweeps(project: &Project, command: &str, members: &[u32]) {
-    for requirement in ["root", "nftables", "nsenter"] {
-        require(requirement);
-    }
     let list_taps = || members.iter().map(describe_taps).collect::<String>();
     for round in 0..30 {
         let running = project.start(command);

@@ -1,6 +1,6 @@
 //! Mistakes and failures: the exit code, the message, and a `destroy` that still works.
 
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 
 use super::*;
 
@@ -23,8 +23,8 @@ fn a_missing_tool_is_named_and_leaves_nothing() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn tofu_is_used_if_there_is_no_terraform() {
     let project = project("", "");
     let path = project.path().join("home/bin");
@@ -42,8 +42,8 @@ fn tofu_is_used_if_there_is_no_terraform() {
         .prints("bin/tofu apply");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_syntax_error_has_the_file_and_the_line() {
     let project = project("", "");
     project.write("module/bad.tf", "\n\nlocals {\n");
@@ -60,8 +60,8 @@ fn a_syntax_error_has_the_file_and_the_line() {
         .complains("module/bad.tf:2: Reference to undeclared input variable");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_missing_variable_does_not_prevent_destroy() {
     let project = project("", "");
     project.write("module/more.tf", "variable \"region\" {}\n");
@@ -74,8 +74,8 @@ fn a_missing_variable_does_not_prevent_destroy() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_misspelt_variable_does_not_prevent_destroy() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -85,8 +85,8 @@ fn a_misspelt_variable_does_not_prevent_destroy() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_module_without_members_cannot_be_provisioned() {
     let project = project("", "");
     project.write(
@@ -101,8 +101,8 @@ fn a_module_without_members_cannot_be_provisioned() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn another_directory_needs_a_destroy_first() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -119,10 +119,9 @@ fn another_directory_needs_a_destroy_first() {
     assert_nothing_remains(&project);
 }
 
+#[needs("python3", "opentofu")]
 #[test]
-#[ignore = "needs python3, opentofu"]
 fn a_locked_state_is_a_failure_of_the_infrastructure() {
-    require("python3");
     let project = project("", "");
     project.kitchen("converge").succeeds();
     let script = "import fcntl, sys; state = open(sys.argv[1], 'r+'); fcntl.lockf(state, fcntl.LOCK_EX); \
@@ -150,8 +149,8 @@ fn a_locked_state_is_a_failure_of_the_infrastructure() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_state_outlives_an_apply_and_a_destroy_that_fail_halfway() {
     let project = project("", "");
     let project = project

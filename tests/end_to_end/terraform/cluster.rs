@@ -1,6 +1,6 @@
 //! `fixtures/terraform-cluster`: containers of the docker provider as members.
 
-use banquet_test_kit::{ask_docker, require};
+use banquet_test_kit::{ask_docker, needs};
 
 use super::*;
 
@@ -13,8 +13,6 @@ struct Cluster {
 impl Cluster {
     /// `steps` replace those of the fixture.
     fn new(test: &str, steps: Option<&str>) -> Self {
-        require("providers");
-        require("docker-links");
         let project = Project::copy_of("fixtures/terraform-cluster");
         let name = format!("{test}{}", std::process::id());
         let mut text = project
@@ -50,8 +48,8 @@ impl Cluster {
     }
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn one_apply_creates_three_members_that_pass_a_partition_test() {
     let cluster = Cluster::new("gate", None);
     let ran = cluster
@@ -68,8 +66,8 @@ fn one_apply_creates_three_members_that_pass_a_partition_test() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn explore_runs_experiments_and_cleans_up_after_an_interrupt() {
     let cluster = Cluster::new("explore", None);
     let running = cluster
@@ -87,8 +85,8 @@ fn explore_runs_experiments_and_cleans_up_after_an_interrupt() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn members_come_and_go_while_another_one_is_off() {
     let steps = r"
   - converge node1 node2
@@ -111,8 +109,8 @@ fn members_come_and_go_while_another_one_is_off() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn members_follow_an_upgrade_that_replaces_their_machines() {
     let steps = r"
   - converge node1 node2 node3
@@ -141,8 +139,8 @@ fn members_follow_an_upgrade_that_replaces_their_machines() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn hooks_of_all_members_see_their_machines_until_the_destroy() {
     let cluster = Cluster::new("hooks", Some(" [converge node1 node2 node3]"));
     let hooks = "lifecycle:\n  pre_destroy:\n  - local: test $KITCHEN_SUITE_NAME != node3 || { sleep 3; test ! -e refuse; }\n  \
@@ -157,8 +155,8 @@ fn hooks_of_all_members_see_their_machines_until_the_destroy() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn verifiers_and_power_commands_see_the_shared_workspace() {
     let steps = "
   - converge node1 node2
@@ -178,8 +176,8 @@ fn verifiers_and_power_commands_see_the_shared_workspace() {
     );
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
     let cluster = Cluster::new("fixed", Some(" [converge node1 node2, destroy node1]"));
     cluster.edit(
@@ -195,8 +193,8 @@ fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
     cluster.assert_gone();
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn a_failed_apply_is_not_repeated_for_each_member() {
     let cluster = Cluster::new("failed", None);
     cluster.edit("machines/main.tf", "CAP_NET_ADMIN", "CAP_UNKNOWN");
@@ -211,8 +209,8 @@ fn a_failed_apply_is_not_repeated_for_each_member() {
     assert_eq!(cluster.containers(), 3);
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn gc_spares_a_cluster_and_destroy_finds_it_without_its_files() {
     let cluster = Cluster::new("lost", None);
     cluster.project.kitchen("create").succeeds();
@@ -254,38 +252,38 @@ fn kill_in_each_phase(test: &str, delay: u64, wrapper: Option<&str>) {
     }
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_at_the_start_of_phases_leave_nothing() {
     kill_in_each_phase("first", 0, None);
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_during_requests_leave_nothing() {
     kill_in_each_phase("second", 120, None);
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_within_phases_leave_nothing() {
     kill_in_each_phase("third", 700, None);
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_at_the_start_of_phases_leave_nothing_behind_a_wrapper() {
     kill_in_each_phase("fourth", 0, Some(GITHUB_WRAPPER));
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_during_requests_leave_nothing_behind_a_wrapper() {
     kill_in_each_phase("fifth", 120, Some(GITHUB_WRAPPER));
 }
 
+#[needs("providers", "docker-links")]
 #[test]
-#[ignore = "needs providers, docker-links"]
 fn ten_kills_within_phases_leave_nothing_behind_a_wrapper() {
     kill_in_each_phase("sixth", 700, Some(GITHUB_WRAPPER));
 }

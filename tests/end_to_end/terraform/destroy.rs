@@ -2,6 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use banquet_test_kit::needs;
+
 use super::*;
 
 /// The tool checks these conditions in a destroy too. The token is valid while it is in the file.
@@ -40,8 +42,8 @@ fn assert_destroyed(project: &Project) {
     assert!(!project.has(KEPT));
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn an_edited_or_removed_file_has_its_old_content() {
     for (driver, file, content) in [
         ("variable_files: [test.tfvars]", "test.tfvars", NORTH),
@@ -62,8 +64,8 @@ fn an_edited_or_removed_file_has_its_old_content() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_default_stays_against_a_new_file_variable_or_default() {
     let changes: [fn(Project) -> Project; 4] = [
         |project| project.file("module/z.auto.tfvars", SOUTH),
@@ -88,8 +90,8 @@ fn a_default_stays_against_a_new_file_variable_or_default() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn values_of_the_environment_stay() {
     let check = "resource \"terraform_data\" \"regional\" {\n  provisioner \"local-exec\" {\n    when = destroy\n    \
                  command = \"test $AWS_REGION = north\"\n  }\n}\n";
@@ -108,8 +110,8 @@ fn values_of_the_environment_stay() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_credential_in_a_file_is_renewed_and_stored_privately() {
     let project = checked_project("variable_files: [test.tfvars]", "west");
     project.write("test.tfvars", &format!("{NORTH}api_token = \"sesame-1\""));
@@ -129,8 +131,8 @@ fn a_credential_in_a_file_is_renewed_and_stored_privately() {
     assert_destroyed(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_new_required_variable_does_not_bring_the_new_region() {
     let project = checked_project("variables: {region: north}", "west");
     project.kitchen("converge").succeeds();
@@ -142,8 +144,8 @@ fn a_new_required_variable_does_not_bring_the_new_region() {
     assert_destroyed(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_lost_state_with_a_backup_stops_all_changes() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -160,8 +162,8 @@ fn a_lost_state_with_a_backup_stops_all_changes() {
     assert_destroyed(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_backups_of_an_emptied_state_are_kept() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -183,10 +185,9 @@ fn the_backups_of_an_emptied_state_are_kept() {
     );
 }
 
+#[needs("providers", "opentofu")]
 #[test]
-#[ignore = "needs providers, opentofu"]
 fn the_state_is_kept_if_the_provider_misses_a_resource() {
-    require("providers");
     let resource = "resource \"local_file\" \"moved\" {\n  filename = \"here\"\n  content = \"\"\n}\n\
                     data \"local_file\" \"source\" { filename = \"main.tf\" }\n";
     for backend in [
@@ -212,8 +213,8 @@ fn the_state_is_kept_if_the_provider_misses_a_resource() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_converge_does_not_lose_the_backup_of_an_emptied_state() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -234,8 +235,8 @@ fn a_converge_does_not_lose_the_backup_of_an_emptied_state() {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_module_without_its_files_is_not_destroyed() {
     let project = project("", "");
     project.kitchen("converge").succeeds();

@@ -1,6 +1,6 @@
 //! The kitchen or the tool is stopped during an apply.
 
-use banquet_test_kit::{Running, require, send_signal};
+use banquet_test_kit::{Running, needs, send_signal};
 
 use super::*;
 
@@ -8,7 +8,6 @@ use super::*;
 const HANG: &str = "ps -o ppid= -p $PPID > tool.new; mv tool.new tool; sleep 600";
 
 fn hanging_project(driver: &str) -> Project {
-    require("ps");
     project(driver, "")
         .file("module/second.tf", SECOND)
         .file("module/second", HANG)
@@ -21,8 +20,8 @@ fn start_converge(project: &Project) -> (Running, u32) {
     (running, project.read("module/tool").trim().parse().unwrap())
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn the_tool_saves_its_state_after_a_kill_of_the_kitchen() {
     let project = hanging_project("");
     start_converge(&project).0.signal("KILL").wait();
@@ -33,8 +32,8 @@ fn the_tool_saves_its_state_after_a_kill_of_the_kitchen() {
     assert_nothing_remains(&project);
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn the_kitchen_waits_for_the_tool_after_an_interrupt() {
     let project = hanging_project("");
     let (running, tool) = start_converge(&project);
@@ -48,8 +47,8 @@ fn the_kitchen_waits_for_the_tool_after_an_interrupt() {
     assert_nothing_remains(&project);
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn a_time_limit_interrupts_the_tool() {
     let project = hanging_project("command_timeout: 5");
     project
@@ -61,8 +60,8 @@ fn a_time_limit_interrupts_the_tool() {
     assert_nothing_remains(&project);
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn destroy_names_the_resources_of_a_killed_tool() {
     let project = hanging_project("");
     let (running, tool) = start_converge(&project);
@@ -90,8 +89,8 @@ echo $$ > tool.new; mv tool.new tool
 while :; do sleep 0.1; done
 "#;
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_tool_that_does_not_stop_gets_one_interrupt_and_is_then_killed() {
     let project = project("client: ./deaf, interrupt_timeout: 2", "");
     let project = project.script("deaf", DEAF);
@@ -103,10 +102,9 @@ fn a_tool_that_does_not_stop_gets_one_interrupt_and_is_then_killed() {
     assert_eq!(project.read("module/signals"), "INT\n");
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn a_tool_that_a_build_server_has_signalled_gets_no_second_signal() {
-    require("ps");
     let project = project("client: ./deaf, interrupt_timeout: 2", "");
     let project = project.script("deaf", DEAF);
     let (running, tool) = start_converge(&project);

@@ -1,5 +1,7 @@
 //! The tool in hooks, steps and verifiers sees the instance's deployment, and never the developer's.
 
+use banquet_test_kit::needs;
+
 use super::*;
 
 /// A project whose module also has the developer's own deployment. `./sees TEXT` checks the output.
@@ -12,8 +14,8 @@ fn project_beside_production(rest: &str) -> Project {
     )
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn hooks_see_the_workspace_and_nothing_before_or_after_it() {
     let project = project_beside_production(
         "lifecycle:
@@ -27,8 +29,8 @@ fn hooks_see_the_workspace_and_nothing_before_or_after_it() {
     assert_eq!(seen, ["{}\n", "scratch", "scratch\n", "{}\n"]);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_hook_without_a_workspace_cannot_destroy_the_default_one() {
     let project = project_beside_production(
         "lifecycle: {pre_create: [tofu -chdir=module destroy -auto-approve]}",
@@ -40,8 +42,8 @@ fn a_hook_without_a_workspace_cannot_destroy_the_default_one() {
     assert_eq!(resources(&project), ["default-first"]);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn other_modules_and_a_chosen_workspace_are_not_redirected() {
     let hooks = "lifecycle:\n  post_converge:\n  - cd other && tofu init && tofu apply -auto-approve\n  - TF_WORKSPACE=default ./sees production";
     let project = project_beside_production(hooks).file("other/main.tf", MODULE);
@@ -49,8 +51,8 @@ fn other_modules_and_a_chosen_workspace_are_not_redirected() {
     assert_eq!(list(&project, "other/made"), ["default-first"]);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn steps_see_the_only_deployment_of_their_cluster() {
     let project = project_beside_production(
         "multisuites:
@@ -64,8 +66,8 @@ fn steps_see_the_only_deployment_of_their_cluster() {
     assert_eq!(project.read("seen"), "scratch\nscratch\n");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_step_must_choose_among_several_deployments_of_one_module() {
     let project = project_beside_production(
         "multisuites:
@@ -87,8 +89,8 @@ fn a_step_must_choose_among_several_deployments_of_one_module() {
     assert_eq!(project.read("seen"), "two\nscratch\n");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_call_by_the_full_path_cannot_destroy_the_default_workspace() {
     let tool = banquet_sdk_tools::tool::on_path("tofu").unwrap();
     let hooks = format!(

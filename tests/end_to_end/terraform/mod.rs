@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use banquet_test_kit::opentofu::{client, offline};
 
-use crate::support::{Project, require};
+use crate::support::Project;
 
 /// The resource `first` is the file `module/made/WORKSPACE-first`, with the variable `text` in it.
 const MODULE: &str = r#"
@@ -74,7 +74,6 @@ fn configuration(driver: &str, rest: &str) -> String {
 }
 
 fn project(driver: &str, rest: &str) -> Project {
-    require("opentofu");
     let project = Project::new();
     let project = project.file("kitchen.yml", &configuration(driver, rest));
     offline(project.file("module/main.tf", MODULE))

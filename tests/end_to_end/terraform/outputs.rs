@@ -1,6 +1,6 @@
 //! Steps on a module without machines: `idempotent`, upgrades, and outputs in expressions.
 
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 
 use super::*;
 
@@ -21,8 +21,8 @@ fn cluster(steps: &str) -> Project {
     project.file("module/outputs.tf", OUTPUTS)
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_converge_with_other_variables_is_an_upgrade() {
     let steps = r#"
   - converge app
@@ -36,8 +36,8 @@ fn a_converge_with_other_variables_is_an_upgrade() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn idempotent_names_the_changes_and_applies_none() {
     let steps =
         "  - converge app\n  - {step: converge app, idempotent: true, variables: {text: other}}\n";
@@ -52,8 +52,8 @@ fn idempotent_names_the_changes_and_applies_none() {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_provisioner_can_require_an_empty_plan() {
     let project = project("", "");
     let text =
@@ -70,8 +70,8 @@ fn the_provisioner_can_require_an_empty_plan() {
         .complains("not empty: terraform_data.restless (update)");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn lists_and_maps_have_parts_and_print_as_json() {
     let steps = r#"
   - converge app
@@ -88,8 +88,8 @@ fn lists_and_maps_have_parts_and_print_as_json() {
         .complains("The outputs are database, hosts, phrase, text.");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn sensitive_outputs_are_masked_in_this_and_later_commands() {
     let verifier =
         "verifier: {name: shell, command: 'echo say {{outputs.phrase.words}} | tee said'}";
@@ -106,10 +106,9 @@ fn sensitive_outputs_are_masked_in_this_and_later_commands() {
     assert_eq!(search.output().unwrap().status.code(), Some(1));
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn secrets_in_the_modules_own_terms_are_masked_and_no_arguments() {
-    require("ps");
     let project = project(
         "variable_files: [s.tfvars], variables: {licence: sesame-1}",
         "",
@@ -136,8 +135,8 @@ resource "terraform_data" "talker" {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_tool_in_a_test_sees_the_instances_workspace() {
     let verifier =
         "verifier: {name: shell, command: 'tofu -chdir=module output -raw text | grep -x mine'}";
@@ -145,8 +144,8 @@ fn the_tool_in_a_test_sees_the_instances_workspace() {
     project.kitchen("test").succeeds();
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_module_without_a_machine_runs_no_command() {
     let project = cluster("  - converge app\n  - {step: exec app, command: 'true'}\n");
     project

@@ -1,5 +1,6 @@
 //! Compares the values that the module receives with those in kitchen.yml.
 
+use banquet_test_kit::needs;
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
@@ -141,8 +142,8 @@ fn write_project(variables: &[Variable]) -> Project {
         .file("module/main.tf", &module)
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_last_place_wins_for_every_type_and_spelling() {
     let config = Config {
         cases: 4,
@@ -172,8 +173,8 @@ fn the_last_place_wins_for_every_type_and_spelling() {
     assert!(result.is_ok(), "the failed variable is printed above");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_developers_own_values_lose_and_a_named_file_is_reported() {
     let driver = r#"variable_files: [test.tfvars], variables: {database: '{ name = \"scratch\" }', text: loses}"#;
     let module = r#"

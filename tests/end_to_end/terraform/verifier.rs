@@ -1,12 +1,11 @@
 //! The verifier, with the real tool and a stand-in for InSpec that notes what it was given.
 
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use super::*;
 
 fn verified_project(keys: &str) -> Project {
-    require("python3");
     let verifier = format!("verifier: {{name: terraform, inspec: ./stand-in, {keys}}}");
     let project = project("variables: {text: hello}", &verifier);
     let project = project.file(
@@ -23,8 +22,8 @@ fn verified_project(keys: &str) -> Project {
     })
 }
 
+#[needs("python3", "opentofu")]
 #[test]
-#[ignore = "needs python3, opentofu"]
 fn outputs_are_inputs_and_hosts() {
     let systems = "systems: [{name: web, backend: ssh, hosts_output: hosts, user: tester, password: hunter22, \
                    attrs_outputs: {greeting: text}, controls: [only]}]";
@@ -44,8 +43,8 @@ fn outputs_are_inputs_and_hosts() {
     assert_eq!(json!(inputs), json!(vec!["hello"; 4]));
 }
 
+#[needs("python3", "opentofu")]
 #[test]
-#[ignore = "needs python3, opentofu"]
 fn fail_fast_skips_the_later_systems() {
     let systems =
         "systems: [{name: a, backend: local, profile_locations: [bad]}, {name: b, backend: local}]";
@@ -61,11 +60,10 @@ fn fail_fast_skips_the_later_systems() {
         .prints("2 tests: 1 passed, 1 failed");
 }
 
+#[needs("serverspec", "opentofu")]
 #[test]
-#[ignore = "needs serverspec, opentofu"]
 fn awspec_runs_rspec_on_the_workstation() {
     let verifier = "verifier: {name: awspec, patterns: [test/basic.rb], additional_awspec_command: touch prepared}";
-    require("serverspec");
     let project = project("", verifier);
     let test = "describe('module') { it('is applied') { expect(Dir['module/made/*', 'prepared'].size).to eq 2 } }";
     project.write("test/basic.rb", test);
@@ -75,8 +73,8 @@ fn awspec_runs_rspec_on_the_workstation() {
         .prints("ok: module is applied");
 }
 
+#[needs("python3", "opentofu")]
 #[test]
-#[ignore = "needs python3, opentofu"]
 fn a_missing_output_is_a_mistake_in_the_files() {
     let project = verified_project("systems: [{name: a, backend: ssh, hosts_output: host}]");
     project

@@ -1,13 +1,13 @@
 //! The life cycle of kitchen-terraform, and whose workspaces the kitchen touches.
 
-use banquet_test_kit::{opentofu, require};
+use banquet_test_kit::{needs, opentofu};
 
 use super::*;
 
 const FIRST: &str = "module/made/kitchen-terraform-app-local-first";
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn create_makes_the_workspace_and_converge_applies() {
     let project = project("variables: {text: one}", "");
     project.kitchen("create").succeeds();
@@ -25,8 +25,8 @@ fn create_makes_the_workspace_and_converge_applies() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_transport_of_version_7_names_the_module_and_the_client() {
     let project = project("", "");
     let text = "driver: terraform\nprovisioner: terraform\nplatforms: [{name: local}]\nsuites: [{name: app}]\n\
@@ -39,8 +39,8 @@ fn the_transport_of_version_7_names_the_module_and_the_client() {
     assert!(project.has(FIRST) && project.read("calls").contains("apply"));
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn values_of_variables_stay_text_and_keep_their_types() {
     let driver = r#"variable_files: ["a b.tfvars"], variables: {text: "a\"b $(touch x) `id` ${y}", size: 2,
         escaped: '[\"a\", \"b\"]', tags: {k: [1]}, file: overridden}"#;
@@ -64,8 +64,8 @@ output "all" { value = "${var.size + 1} ${var.escaped[1]} ${var.tags.k[0]} ${var
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_backend_gets_its_settings_and_not_the_users_state() {
     let project = project("backend_configurations: {workspace_dir: ../states}", "");
     by_hand(&project, "apply -auto-approve");
@@ -89,8 +89,8 @@ fn a_backend_gets_its_settings_and_not_the_users_state() {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_foreign_workspace_with_the_same_name_stays() {
     let project = project("", "");
     by_hand(&project, &format!("workspace new {WORKSPACE}"));
@@ -113,8 +113,8 @@ fn a_foreign_workspace_with_the_same_name_stays() {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_foreign_workspace_of_a_backend_stays() {
     let project = project("", "");
     project.write(
@@ -136,8 +136,8 @@ fn a_foreign_workspace_of_a_backend_stays() {
     assert_eq!(resources(&project), [format!("{WORKSPACE}-first")]);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn resources_of_an_apply_by_hand_are_not_forgotten() {
     let project = project("", "");
     project.kitchen("create").succeeds();
@@ -147,8 +147,8 @@ fn resources_of_an_apply_by_hand_are_not_forgotten() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn an_instance_of_the_gem_is_destroyed() {
     let project = project("", "");
     by_hand(&project, &format!("workspace new {WORKSPACE}"));
@@ -161,8 +161,8 @@ fn an_instance_of_the_gem_is_destroyed() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_copy_of_the_project_does_not_destroy_the_original() {
     let original = project("", "");
     original.kitchen("converge").succeeds();
@@ -182,8 +182,8 @@ fn a_copy_of_the_project_does_not_destroy_the_original() {
     assert!(copy.has(FIRST));
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn destroy_needs_no_configuration_of_the_instance() {
     let project = project("variables: {needed: x}", "");
     project.write("module/more.tf", "variable \"needed\" {}\n");
@@ -196,8 +196,8 @@ fn destroy_needs_no_configuration_of_the_instance() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
     let project = project("variables: {old: x}", "");
     project.write("module/more.tf", "variable \"old\" {}\n");
@@ -215,8 +215,8 @@ fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn destroy_finds_an_instance_without_its_files() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -225,8 +225,8 @@ fn destroy_finds_an_instance_without_its_files() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn destroy_warns_of_a_lost_state() {
     let project = project("", "");
     project
@@ -241,8 +241,8 @@ fn destroy_warns_of_a_lost_state() {
         .prints("the state was lost");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn login_opens_a_shell_in_the_workspace() {
     let project = project("", "");
     let shell = project.path().join("shell").display().to_string();
@@ -260,8 +260,8 @@ fn login_opens_a_shell_in_the_workspace() {
         .complains("has no machine to run this on");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn gc_removes_a_workspace_whose_state_is_lost() {
     let project = project("", "");
     project.kitchen("converge").succeeds();
@@ -280,11 +280,9 @@ const PACK_PROVIDERS: &str = r#"cd "$1" && for program in */hashicorp/local/*/*/
     python3 -m zipfile -c "$packed/terraform-provider-local_${version}_$platform.zip" "$program"
 done"#;
 
+#[needs("providers", "python3", "opentofu")]
 #[test]
-#[ignore = "needs providers, python3, opentofu"]
 fn instances_run_side_by_side_with_one_cache() {
-    require("providers");
-    require("python3");
     let project = project("", "");
     let mirror = project.path().join("packed");
     let mut pack = Command::new("sh");

@@ -1,5 +1,7 @@
 //! The client is a script around the real tool.
 
+use banquet_test_kit::needs;
+
 use super::*;
 
 const HIDES_FAILURES: &str =
@@ -20,8 +22,8 @@ fn project_with_second(wrapper: &str, second: &str) -> Project {
         .file("module/second", second)
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_plan_with_changes_fails_without_its_exit_code() {
     let project = with_wrapper(project("", IDEMPOTENT), GITHUB_WRAPPER);
     project.kitchen("test").succeeds();
@@ -43,8 +45,8 @@ fn a_plan_with_changes_fails_without_its_exit_code() {
     }
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_plan_that_is_not_printed_does_not_pass() {
     let silent = "#!/bin/sh\n[ \"$1\" = plan ] || exec tofu \"$@\"\n";
     let project = with_wrapper(project("", IDEMPOTENT), silent);
@@ -54,8 +56,8 @@ fn a_plan_that_is_not_printed_does_not_pass() {
         .complains("printed no plan");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn failures_count_without_their_exit_code() {
     let project = project_with_second(HIDES_FAILURES, "echo no quota; exit 1");
     project.kitchen("converge").exits(11).complains("no quota");
@@ -75,8 +77,8 @@ fn failures_count_without_their_exit_code() {
     assert_nothing_remains(&project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_foreign_workspace_stays_although_its_refusal_has_no_exit_code() {
     for wrapper in [HIDES_FAILURES, "#!/bin/sh\ntofu \"$@\" 2>&1 | tee log\n"] {
         let project = project("client: ./wrapper", "").script("wrapper", wrapper);
@@ -90,10 +92,9 @@ fn a_foreign_workspace_stays_although_its_refusal_has_no_exit_code() {
     }
 }
 
+#[needs("ps", "opentofu")]
 #[test]
-#[ignore = "needs ps, opentofu"]
 fn a_killed_tool_is_not_a_success() {
-    require("ps");
     let project = project_with_second(HIDES_FAILURES, "kill -9 $(ps -o ppid= -p $PPID)");
     project
         .kitchen("converge")
@@ -113,8 +114,8 @@ fn assert_interrupt_keeps_the_state(project: &Project) {
     assert_nothing_remains(project);
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn an_interrupt_reaches_only_the_tool() {
     for wrapper in [
         GITHUB_WRAPPER,
@@ -128,8 +129,8 @@ fn an_interrupt_reaches_only_the_tool() {
 }
 
 #[cfg(target_os = "linux")]
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_tool_is_found_without_ps() {
     let project = project_with_second(GITHUB_WRAPPER, "touch begun; sleep 600");
     let path = format!(
@@ -144,16 +145,16 @@ fn the_tool_is_found_without_ps() {
     );
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn the_call_lasts_until_the_tool_has_ended() {
     let project = project_with_second(ENDS_EARLY, "sleep 6; touch done");
     project.kitchen("converge").succeeds();
     assert!(project.has("module/done"));
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn a_daemon_of_the_module_is_neither_awaited_nor_ended() {
     let daemon = "timeout --foreground 60 sh -c 'until [ -e ask ]; do sleep 0.1; done; touch answer' >/dev/null 2>&1 &";
     let project = project_with_second(GITHUB_WRAPPER, daemon);
@@ -162,8 +163,8 @@ fn a_daemon_of_the_module_is_neither_awaited_nor_ended() {
     wait_for_file(&project, "module/answer");
 }
 
+#[needs("opentofu")]
 #[test]
-#[ignore = "needs opentofu"]
 fn destroy_finds_the_workspace_of_a_wrapper_without_the_record() {
     let project = project("client: ./wrapper", "").script("wrapper", GITHUB_WRAPPER);
     project.kitchen("converge").succeeds();

@@ -1,6 +1,8 @@
 //! `.ci/changed` with the project's real suites.
 
-use banquet_test_kit::{Directory, repository, require};
+use std::process::Command;
+
+use banquet_test_kit::{Directory, needs, repository};
 
 use super::{copy_of, run};
 
@@ -8,9 +10,7 @@ const COMMIT: &str = "git add -A; git -c user.name=test -c user.email=test@local
                       -c commit.gpgsign=false commit -qm change";
 
 fn new_repository() -> Directory {
-    require("git");
-
-    let directory = copy_of(&[".ci/changed", ".config", "tests/scripts", "tests/suites"]);
+    let directory = copy_of(&[".ci/changed", "tests/scripts", "tests/suites"]);
     run(&directory, &format!("git init -qb main; {COMMIT}"), 0);
     directory
 }
@@ -21,45 +21,53 @@ fn affected_suites(directory: &Directory, base: &str) -> Vec<String> {
     names.map(String::from).collect()
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
-fn a_file_selects_the_suites_that_use_it() {
+fn file_selects_the_suites_that_own_it() {
     let directory = new_repository();
     let select = |file: &str| {
         run(&directory, "git clean -qfd", 0);
         directory.write(file, "");
         affected_suites(&directory, "HEAD")
     };
-    assert_eq!(select("LICENSE"), ["packages"]);
-    assert_eq!(select("plugins/qemu/src/a note.md"), ["pages", "site"]);
-    for (file, affected, unaffected) in [
-        ("plugins/qemu/src/lib.rs", "qemu", "vagrant"),
-        ("plugins/ssh/src/lib.rs", "vagrant", "compose"),
-        ("plugins/salt/src/lib.rs", "releases", "qemu"),
-        ("tests/end_to_end/compose/new.rs", "compose", "engines"),
-        ("src/serve/page.js", "browser", "engines"),
-        ("tests/site/questions.toml", "site", "engines"),
+    for (file, owners) in [
+        ("crates/core/src/explore/scenarios/new.rs", "explore"),
+        ("plugins/qemu/src/lib.rs", "qemu"),
+        ("plugins/salt/src/lib.rs", "provisioners"),
+        ("plugins/docker/src/compose/mod.rs", "compose docker"),
+        ("plugins/qemu/src/a note.md", "pages site"),
+        ("src/serve/page.js", "serve"),
+        ("tests/end_to_end/compose/new.rs", "compose"),
+        ("tests/end_to_end/vagrant.rs", "vagrant"),
+        ("tests/end_to_end/steps/new.rs", "core"),
+        ("tests/end_to_end/support/new.rs", "smoke"),
+        ("crates/core/src/lib.rs", "smoke"),
+        ("unknown", "smoke"),
     ] {
-        let suites = select(file);
-        let has = |name| suites.iter().any(|it| it == name);
-        assert!(has(affected) && !has(unaffected), "{file}: {suites:?}");
-    }
-    let suites = repository()
-        .join("tests/suites")
-        .read_dir()
-        .unwrap()
-        .count();
-    for file in [
-        "crates/core/src/lib.rs",
-        "plugins/shell/src/lib.rs",
-        "unknown",
-    ] {
-        assert_eq!(select(file).len(), suites, "{file}");
+        assert_eq!(select(file).join(" "), owners, "{file}");
     }
 }
 
+/// A pattern that matches nothing would leave the files that it once meant without their suite.
 #[test]
-#[ignore = "needs git"]
+fn suites_own_files_that_exist() {
+    for suite in repository().join("tests/suites").read_dir().unwrap() {
+        let text = std::fs::read_to_string(suite.unwrap().path()).unwrap();
+        let lines = text
+            .lines()
+            .filter(|line| line.starts_with("crates ") || line.starts_with("paths "));
+        for pattern in lines.flat_map(|line| line.split(' ').skip(1)) {
+            let listing = Command::new("sh")
+                .args(["-c", "ls -d $0", pattern])
+                .current_dir(repository())
+                .output();
+            assert!(listing.unwrap().status.success(), "{pattern}");
+        }
+    }
+}
+
+#[needs("git")]
+#[test]
 fn commits_since_the_base_and_both_names_of_a_moved_file_count() {
     let directory = new_repository();
     directory.write("plugins/qemu/src/lib.rs", "text");

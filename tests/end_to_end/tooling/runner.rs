@@ -1,21 +1,32 @@
 //! `tests/run` in a tiny package, with the real cargo and nextest.
 
-use banquet_test_kit::{Directory, ignore_without, require};
+use banquet_test_kit::{Directory, needs};
 
 use super::{copy_of, run};
 
-/// Each test leaves a file with its name. One name contains another, as in real tests.
+/// Each test leaves a file with its name. The package is its own test kit, and has all that it needs.
 const TESTS: &str = r#"
+extern crate self as banquet_test_kit;
+pub fn require(_: &str) {}
 pub fn mark(name: &str) {
-    std::fs::write(format!("ran/{name}"), std::env::var("BANQUET_ALLOW").unwrap()).unwrap();
+    std::fs::write(format!("ran/{name}"), "").unwrap();
     assert!(std::env::var("FAIL").is_err());
 }
-#[test] #[ignore = "needs qemu"] fn boot() { mark("boot") }
 #[test] fn boot_settings() { mark("boot_settings") }
 #[cfg(test)]
-mod engine {
-    #[test] #[ignore = "slow, needs qemu, podman"] fn real() { super::mark("real") }
-    #[banquet_test_macros::ignore_without("bash")] #[test] fn scripted() { super::mark("scripted") }
+mod machines {
+    use {super::mark, banquet_test_macros::needs};
+    #[needs("qemu")] #[test] fn boot() { mark("boot") }
+    #[needs("time", "podman")] #[test] fn real() { mark("real") }
+    #[needs("bash")] #[test] fn scripted() { mark("scripted") }
+    #[test] #[ignore = "a part of another test"] fn part() { mark("part") }
+    mod smoke {
+        #[super::needs("docker")] #[test] fn main_path() { super::mark("main_path") }
+    }
+}
+#[cfg(test)]
+mod other {
+    #[banquet_test_macros::needs("git")] #[test] fn left() { super::mark("left") }
 }
 "#;
 
@@ -27,24 +38,17 @@ package = {version = '1.0.0', edition = '2024', rust-version = '1.85', license =
 lints.rust = {}
 ";
 
-const PROFILES: &str = "
-[profile.default.junit]
-path = 'junit.xml'
-[profile.machines]
-default-filter = 'binary_id(banquet) & (test(=boot) | test(#engine::*)) - test(=engine::scripted)'
-";
-
 fn new_package() -> Directory {
-    let package = copy_of(&[
-        "tests/run",
-        "tests/scripts",
-        "tests/macros",
-        ".ci/check-suites",
-    ]);
+    let package = copy_of(&["tests/run", "tests/scripts", "tests/macros"]);
     package.write("Cargo.toml", MANIFEST);
-    package.write(".config/nextest.toml", PROFILES);
+    package.write(
+        ".config/nextest.toml",
+        "profile.default.junit.path = 'junit.xml'",
+    );
     package.write("src/lib.rs", TESTS);
-    package.write("tests/suites/machines", "about real machines\nneeds qemu\n");
+    for suite in ["core", "machines", "smoke"] {
+        package.write(&format!("tests/suites/{suite}"), "about tests\n");
+    }
     run(&package, "mkdir ran; cargo generate-lockfile --offline", 0);
     package
 }
@@ -54,88 +58,83 @@ fn take_marks(package: &Directory) -> String {
     run(package, "echo $(ls ran); rm -f ran/*", 0).trim().into()
 }
 
-/// Returns the output of the first level.
-fn assert_selection(package: &Directory) -> String {
+/// Returns its output.
+fn assert_first_level(package: &Directory) -> String {
     let output = run(package, "tests/run", 0);
-    assert!(!package.read("ran/scripted").contains("qemu"));
     assert_eq!(take_marks(package), "boot_settings scripted");
-    assert!(output.ends_with("\n  machines\n"), "{output}");
-
-    run(package, "tests/run --suite machines", 0);
-    assert!(package.read("ran/boot").contains("qemu"));
-    assert_eq!(take_marks(package), "boot real");
-    run(
-        package,
-        "tests/run --suite=machines -p banquet --lib real -- --nocapture",
-        0,
-    );
-    assert_eq!(take_marks(package), "real");
-    let skipped = run(package, "BANQUET_SKIP=podman tests/run --suite machines", 0);
-    assert!(
-        skipped.contains("engine::real ... ignored, needs qemu, podman"),
-        "{skipped}"
-    );
-    assert_eq!(take_marks(package), "boot");
+    assert!(output.ends_with("\n  core machines smoke\n"), "{output}");
 
     run(package, "tests/run boot", 0);
     assert_eq!(take_marks(package), "boot_settings");
     assert!(run(package, "! FAIL=1 tests/run", 0).contains("The first level FAILED"));
     for name in ["real", "misspelt"] {
-        assert!(run(package, &format!("! tests/run {name}"), 0).contains("No test matches"));
+        let output = run(package, &format!("! tests/run {name}"), 0);
+        assert!(output.contains("No test of the first level matches"));
     }
     output
 }
 
-#[ignore_without("bash")]
+#[needs("bash")]
 #[test]
 fn cargo_test_runs_each_test_in_its_level() {
     let package = new_package();
     // An alias hides the subcommand.
     package.write(".cargo/config.toml", "alias.nextest = 'not-installed'");
-    assert!(!assert_selection(&package).contains("Nextest run"));
+    assert!(!assert_first_level(&package).contains("Nextest run"));
     run(&package, "tests/run -q boot", 0);
+    assert!(run(&package, "tests/run --suite machines", 2).contains("needs cargo-nextest"));
 }
 
+#[needs("nextest")]
 #[test]
-#[ignore = "needs nextest"]
 fn nextest_runs_each_test_in_its_level() {
-    require("nextest");
-    assert!(assert_selection(&new_package()).contains("Slowest tests:"));
+    assert!(assert_first_level(&new_package()).contains("Slowest tests:"));
+}
+
+#[needs("nextest")]
+#[test]
+fn module_of_a_test_is_its_suite() {
+    let package = new_package();
+    for (arguments, expected) in [
+        ("--suite machines", "boot main_path real"),
+        ("--suite smoke", "main_path"),
+        ("--suite core", "left"),
+        ("--suite=machines -p banquet real -- --nocapture", "real"),
+        ("--suite machines -E 'test(boot)'", "boot"),
+    ] {
+        run(&package, &format!("tests/run {arguments}"), 0);
+        assert_eq!(take_marks(&package), expected, "{arguments}");
+    }
+    assert!(run(&package, "tests/run --suite core real", 4).contains("No Rust test"));
+}
+
+#[needs("nextest")]
+#[test]
+fn needs_of_a_suite_are_those_of_its_tests() {
+    let package = new_package();
+    let line = "tests/run --suite machines --needs 2>/dev/null";
+    assert_eq!(run(&package, line, 0), "docker\npodman\nqemu\ntime\n");
+
+    let line = "BANQUET_SKIP=podman tests/run --suite machines";
+    let output = run(&package, line, 0);
+    assert!(
+        output.contains("machines::real ... ignored, needs time, podman"),
+        "{output}"
+    );
+    assert_eq!(take_marks(&package), "boot main_path");
 }
 
 #[test]
 fn mistakes_in_a_suite_are_errors() {
     let package = new_package();
-    assert!(run(&package, "tests/run --suite other", 2).contains("Choose from: machines"));
+    assert!(run(&package, "tests/run --suite other", 2).contains("Choose from: core machines"));
     package.write("tests/suites/machines", "about machines\ntests banquet");
     assert!(run(&package, "! tests/run", 0).contains("machines:2: expected"));
 }
 
+#[needs("time", "bash")]
 #[test]
-#[ignore = "needs nextest"]
-fn nextest_profiles_must_cover_the_ignored_tests() {
-    require("nextest");
-    let package = new_package();
-    run(&package, ".ci/check-suites", 0);
-    package.write(
-        ".config/nextest.toml",
-        &PROFILES.replace("=boot", "=renamed"),
-    );
-    let output = run(&package, ".ci/check-suites", 1);
-    assert!(
-        output.contains("machines: banquet has no test renamed"),
-        "{output}"
-    );
-    assert!(
-        output.contains("no suite has the ignored test boot"),
-        "{output}"
-    );
-}
-
-#[test]
-#[ignore = "slow, needs bash"]
 fn missing_basic_requirement_ignores_its_tests_until_it_is_met() {
-    require("bash");
     let package = new_package();
     package.write_script("broken/bash", "#!/bin/sh\nexit 1");
     package.write_script("broken/unshare", "#!/bin/sh\nexit 1");
@@ -173,19 +172,10 @@ fn a_signal_ends_the_tests_and_runs_their_cleanup() {
 }
 
 #[test]
-fn a_requirement_that_is_not_allowed_fails_the_test() {
-    let program = std::env::current_exe().unwrap();
-    let program = shell_words::quote(program.to_str().unwrap());
-    let line = format!("BANQUET_ALLOW=root {program} --ignored tooling::changed::commits");
-    assert!(run(&Directory::default(), &line, 101).contains("this test needs git"));
-}
-
-#[test]
 fn ignored_test_fails_if_it_is_run_without_its_tool() {
     let program = std::env::current_exe().unwrap();
     let program = shell_words::quote(program.to_str().unwrap());
     let line = format!("PATH=/nowhere {program} --ignored tooling::changed::commits");
-    assert!(
-        run(&Directory::default(), &line, 101).contains("this test needs git: `git --version`")
-    );
+    let output = run(&Directory::default(), &line, 101);
+    assert!(output.contains("this test needs git: there is no `git` on the PATH"));
 }

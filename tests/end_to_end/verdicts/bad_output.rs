@@ -2,7 +2,7 @@
 //! in no shell is it anything else.
 #![cfg(unix)]
 
-use crate::support::{Project, is_junit, require};
+use crate::support::{Project, is_junit, needs};
 
 /// Prints what would do harm where it is taken for markup, for a command or for a sequence of the
 /// terminal, behind a line of ten megabytes.
@@ -46,10 +46,9 @@ fn has_control(text: &str) -> bool {
     text.contains(|c: char| c.is_control() && c != '\n' && c != '\t')
 }
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn hostile_output_and_hostile_names_harm_no_form() {
-    require("xmllint");
     let project = project();
     let ran = project
         .kitchen("test -c 2 --junit out.xml --html out.html")
@@ -119,10 +118,9 @@ fn hostile_names_are_listed_as_they_are() {
     project.kitchen("list").succeeds().prints(&name);
 }
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn a_run_that_was_killed_is_unfinished_in_every_form() {
-    require("xmllint");
     let project = project();
     // Said, and on its way: a line of its own record is never awaited by a sleep.
     project.write("bad.sh", "#!/bin/sh\necho '</script> said'\nsleep 600\n");

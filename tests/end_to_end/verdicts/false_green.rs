@@ -1,14 +1,14 @@
 //! Ways in which a run once passed although it had not tested what its file says.
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 use crate::verdicts::verdict::workstation;
 
 fn step(text: &str) -> Project {
     workstation("verifier: dummy", &format!("  - {text}\n"))
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn code_with_a_mistake_is_not_the_failure_that_was_expected() {
     for (text, code) in [
         ("step: run, command: 'if true'", 10),
@@ -65,10 +65,9 @@ fn only_a_working_test_fails_as_expected(verifier: &str, file: &str, fails: &str
     project.kitchen("test").succeeds();
 }
 
+#[needs("bats")]
 #[test]
-#[ignore = "needs bats"]
 fn a_broken_test_of_bats_is_not_the_failure_that_was_expected() {
-    require("bats");
     let broken = [
         "load helpr\n@test a { true; }\n",
         "@test a { nonesuch-tool; }\n",
@@ -76,10 +75,9 @@ fn a_broken_test_of_bats_is_not_the_failure_that_was_expected() {
     only_a_working_test_fails_as_expected("bats", "bats/a.bats", "@test a { false; }\n", &broken);
 }
 
+#[needs("testinfra")]
 #[test]
-#[ignore = "needs testinfra"]
 fn a_broken_test_of_testinfra_is_not_the_failure_that_was_expected() {
-    require("testinfra");
     let broken = [
         "import nonesuch\n",
         "def test_a(host): assert host.fiel('/')\n",
@@ -88,10 +86,9 @@ fn a_broken_test_of_testinfra_is_not_the_failure_that_was_expected() {
     only_a_working_test_fails_as_expected("testinfra", "testinfra/test_a.py", fails, &broken);
 }
 
+#[needs("serverspec")]
 #[test]
-#[ignore = "needs serverspec"]
 fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
-    require("serverspec");
     let broken = [
         "require 'nonesuch'\n",
         "describe(1) { it { shuold eq 1 } }\n",
@@ -101,10 +98,9 @@ fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
     only_a_working_test_fails_as_expected("serverspec", "serverspec/a_spec.rb", fails, &broken);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn a_partition_outlasts_restarts_of_both_sides() {
-    require("docker");
     let ping = "step: exec a, command: ping -c1 -W1 b";
     let text = format!(
         "driver: {{name: docker, image: 'banquet/busybox:1', pull: never}}\n\

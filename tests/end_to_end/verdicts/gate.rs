@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::{Project, Ran, ignore_without, require};
+use crate::support::{Project, Ran, needs};
 use crate::verdicts::verdict::{dummies, workstation};
 
 /// Nothing is checked while the partition is in force.
@@ -79,10 +79,9 @@ multisuites:
   - {step: exec web, command: test -e /installed}
 ";
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn mutate_reports_the_changes_that_no_check_notices() {
-    require("sandbox");
     let project = Project::new().file("kitchen.yml", CARELESS);
     let ran = project.kitchen("test --mutate").exits(10);
     ran.prints("noticed 2 of 4 changes")
@@ -102,7 +101,7 @@ fn mutate_reports_the_changes_that_no_check_notices() {
     assert!(!names.any(|path| path.extension().is_some_and(|it| it == "yml")));
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[test]
 fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
     let exempt = CARELESS.replace("{name: db}", "{name: db, mutate: false}");
@@ -115,10 +114,9 @@ fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
     ran.complains("must pass before it is mutated");
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn mutate_reports_a_check_that_never_failed_and_fails_only_a_gate() {
-    require("sandbox");
     let steps = "  - {step: exec web, command: cat /installed}
   - {step: verify web, verifier: shell, command: 'true'}
 ";
@@ -143,7 +141,7 @@ fn test_step(step: &str) -> Ran {
     workstation("verifier: dummy", &format!("  - {step}\n")).kitchen("test")
 }
 
-#[ignore_without("bash")]
+#[needs("bash")]
 #[test]
 fn failure_on_the_left_of_a_pipe_is_noticed() {
     test_step("{step: run, command: 'false | cat'}")

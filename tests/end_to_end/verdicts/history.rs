@@ -4,7 +4,7 @@ use banquet_test_kit::Project;
 use serde_json::{Value, json};
 
 use crate::serve::shop;
-use crate::support::is_junit;
+use crate::support::{is_junit, needs};
 
 #[test]
 fn tests_are_listed_with_their_failure_rate_and_the_flaky_ones_first() {
@@ -82,8 +82,8 @@ pub(super) fn merge(shards: &[&Project], format: &str) -> banquet_test_kit::Ran 
     Project::new().kitchen(&format!("report -f {format} --merge {}", paths.join(" ")))
 }
 
+#[needs("xmllint")]
 #[test]
-#[ignore = "needs xmllint"]
 fn shards_make_one_report_and_a_missing_one_fails_it() {
     let first = shard(&[
         "test --partition 1/2",

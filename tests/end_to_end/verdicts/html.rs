@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 use banquet_test_kit::chromium::Chromium;
 use banquet_test_kit::stand_ins::large_record::large;
 use serde_json::json;
@@ -44,10 +44,9 @@ fn report() -> (Project, PathBuf) {
     (project, path)
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn the_page_shows_the_failure_filters_the_log_and_obeys_keys() {
-    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, true);
     let failures = page.eval("document.getElementById('failures').innerText");
@@ -112,10 +111,9 @@ fn the_page_shows_the_failure_filters_the_log_and_obeys_keys() {
     assert_eq!(page.complaints, Vec::<String>::new());
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn output_of_machines_is_text() {
-    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, true);
     page.eval(LOOK);
@@ -127,10 +125,9 @@ fn output_of_machines_is_text() {
     assert_eq!(page.complaints, Vec::<String>::new());
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn without_scripts_all_of_it_can_be_read() {
-    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, false);
     // The log below the edge of the screen is laid out only when it is come near to, and
@@ -204,10 +201,9 @@ multisuites:
     (project, path)
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
-    require("chromium");
     let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     let edges = "((element) => { const box = element.getBoundingClientRect();
@@ -240,10 +236,9 @@ fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
     assert_eq!(page.complaints, Vec::<String>::new());
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn keys_alone_lead_from_a_bar_to_its_step() {
-    require("chromium");
     let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     page.eval("document.querySelector('.scroll').focus()");
@@ -263,10 +258,9 @@ fn keys_alone_lead_from_a_bar_to_its_step() {
     assert!(!after.contains("bar"), "{after}");
 }
 
+#[needs("chromium")]
 #[test]
-#[ignore = "needs chromium"]
 fn a_hundred_members_and_a_hundred_thousand_lines_are_quick_to_look_at() {
-    require("chromium");
     let project = Project::new().file(".kitchen/runs/large/events.ndjson", &large());
     project.kitchen("report -f html -o report.html").succeeds();
     let path = project.path().join("report.html");

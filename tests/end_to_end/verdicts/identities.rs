@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -129,8 +129,8 @@ fn insert(steps: &mut Vec<Value>, new: &Value, left: &mut usize) -> bool {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
 
+    #[needs("time")]
     #[test]
-    #[ignore = "slow"]
     fn a_case_is_called_the_same_whatever_fails_and_whatever_is_inserted(
         steps in steps(), new in step(), place in 0_usize..12, fails in prop::sample::select(vec!["0", "1", "a"]),
     ) {

@@ -8,19 +8,15 @@ use std::time::Duration;
 use banquet_test_kit::repository;
 
 use super::stalls::find_all_processes;
-use crate::support::{Project, Ran, require, send_signal};
+use crate::support::{Project, Ran, needs, send_signal};
 
 const TEST: &str = "test --destroy=always";
 const GATE: &str = "test --destroy=always --gate";
 
-/// Returns the project, or fails the test if the machine lacks a requirement.
-macro_rules! case {
-    ($name:literal, $($need:literal),+) => {{
-        $(require($need);)*
-        let project = Project::copy_of(concat!("tests/data/observe/", $name));
-        project.copy_from(&repository().join("tests/data/observe/server"));
-        project
-    }};
+fn case(name: &str) -> Project {
+    let project = Project::copy_of(&format!("tests/data/observe/{name}"));
+    project.copy_from(&repository().join("tests/data/observe/server"));
+    project
 }
 
 #[track_caller]
@@ -59,44 +55,44 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
     assert!(matches!(ran.code, Some(0 | 21)), "{}", ran.transcript());
 }
 
+#[needs("ansible", "sandbox")]
 #[test]
-#[ignore = "needs ansible, sandbox"]
 fn task_that_only_prints_is_no_test() {
-    let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
+    let project = case("ansible-debug-is-the-only-test");
     assert_failing(&project, "member-not-tested", 10);
 }
 
+#[needs("ansible", "sandbox")]
 #[test]
-#[ignore = "needs ansible, sandbox"]
 fn each_verified_member_needs_a_test() {
-    let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
+    let project = case("ansible-member-without-a-test");
     project.kitchen(GATE).exits(10);
     assert_failing(&project.env("MEMBERS", "web1 db1"), "member-not-tested", 10);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn dead_canary_is_noticed() {
-    let project = case!("canary-is-dead-at-the-end", "sandbox");
+    let project = case("canary-is-dead-at-the-end");
     assert_shows(
         &project.kitchen(GATE).exits(10),
         "web1 stopped listening on 8080",
     );
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn chaos_must_try_each_fault() {
-    let project = case!("chaos-leaves-out-a-listed-fault", "sandbox");
+    let project = case("chaos-leaves-out-a-listed-fault");
     let ran = project.kitchen(GATE);
     assert!(matches!(ran.code, Some(3 | 10)));
     assert_shows(&ran, "warning[fault-not-tried]");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn allowed_exits_are_reported() {
-    let project = case!("compose-crashes-go-unreported", "compose");
+    let project = case("compose-crashes-go-unreported");
     project.kitchen("init --compose").succeeds();
     let written = project.read("kitchen.yml");
     let (head, _) = written.split_once("\nmultisuites:").unwrap();
@@ -113,51 +109,42 @@ fn allowed_exits_are_reported() {
         .prints("worker exited with code 42");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn partition_is_met_through_another_member() {
-    let project = case!(
-        "compose-partition-seen-through-the-front-door",
-        "compose",
-        "curl"
-    );
+    let project = case("compose-partition-seen-through-the-front-door");
     project.kitchen(GATE).succeeds().prints_no("not measured");
 }
 
+#[needs("compose", "curl")]
 #[test]
-#[ignore = "needs compose, curl"]
 fn port_follows_its_service() {
-    let project = case!("compose-port-leads-to-another-service", "compose", "curl");
+    let project = case("compose-port-leads-to-another-service");
     project.kitchen(TEST).succeeds().prints("answered by shop");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn upgraded_service_must_stay_up() {
-    let project = case!("compose-upgrade-that-dies-at-once", "compose");
+    let project = case("compose-upgrade-that-dies-at-once");
     let ran = project.kitchen(GATE);
     assert!(matches!(ran.code, Some(10 | 11)));
     assert_shows(&ran, "cannot start");
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn crash_of_a_container_fails_the_test() {
-    let project = case!("crash-of-a-container-is-infrastructure", "docker");
+    let project = case("crash-of-a-container-is-infrastructure");
     let ran = project.kitchen(GATE).exits(10);
     assert_shows(&ran, "a exited with code 1");
     assert_shows(&ran, "a | assertion failed");
 }
 
+#[needs("curl", "python3", "sandbox")]
 #[test]
-#[ignore = "needs curl, python3, sandbox"]
 fn failure_names_the_dead_member() {
-    let project = case!(
-        "failure-does-not-name-the-dead-member",
-        "sandbox",
-        "curl",
-        "python3"
-    );
+    let project = case("failure-does-not-name-the-dead-member");
     for ran in [project.kitchen(TEST).exits(10), project.kitchen("report")] {
         assert_shows(&ran, "store stopped listening on 7000");
         assert_shows(&ran, "web was refused there once");
@@ -165,66 +152,66 @@ fn failure_names_the_dead_member() {
     }
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn prolonged_fault_is_not_blamed_on_the_service() {
-    let project = case!("fault-lasts-longer-than-its-for", "sandbox");
+    let project = case("fault-lasts-longer-than-its-for");
     assert_stall_is_not_blamed(&project, false);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn frozen_machine_is_not_blamed_on_the_service() {
-    let project = case!("stalled-machine-loses-requests", "sandbox");
+    let project = case("stalled-machine-loses-requests");
     assert_stall_is_not_blamed(&project.file("data/slow", ""), true);
 }
 
+#[needs("time", "bash", "sandbox")]
 #[test]
-#[ignore = "slow, needs bash, sandbox"]
 fn broken_pipe_before_grep_passes_the_gate() {
-    let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
+    let project = case("grep-q-fails-only-in-a-gate");
     project.kitchen(TEST).succeeds();
     project.kitchen(GATE).succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn every_second_answer_is_no_recovery() {
-    let project = case!("half-of-the-requests-lost", "sandbox");
+    let project = case("half-of-the-requests-lost");
     assert_failing(&project, "unsteady-service", 10);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn hanging_service_gave_no_answer() {
-    let project = case!("hanging-service-had-no-time-to-look", "sandbox");
+    let project = case("hanging-service-had-no-time-to-look");
     assert_shows(
         &project.file("data/hangs", "").kitchen(GATE).exits(10),
         "no answer",
     );
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn mutation_reaches_the_check_behind_a_wait() {
-    let project = case!("mutate-stops-at-the-first-wait", "sandbox");
+    let project = case("mutate-stops-at-the-first-wait");
     assert_shows(
         &project.kitchen(&format!("{GATE} --mutate")).exits(10),
         "check-never-failed",
     );
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn ignored_negation_is_refused() {
-    let project = case!("negated-line-is-ignored", "sandbox");
+    let project = case("negated-line-is-ignored");
     assert_failing(&project, "ignored-negation", 3);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn writes_must_come_back() {
-    let project = case!("no-write-after-the-upgrade", "sandbox");
+    let project = case("no-write-after-the-upgrade");
     project.kitchen(GATE).succeeds();
     assert_failing(
         &project.env("UPGRADE", "touch /tmp/read-only"),
@@ -233,50 +220,45 @@ fn writes_must_come_back() {
     );
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn three_requests_are_too_few() {
-    let project = case!("outage-between-two-default-requests", "sandbox");
+    let project = case("outage-between-two-default-requests");
     assert_shows(&project.kitchen(GATE).exits(10), "warning[");
 }
 
+#[needs("nftables", "python3", "sandbox")]
 #[test]
-#[ignore = "needs nftables, python3, sandbox"]
 fn local_verifier_does_not_meet_a_partition() {
-    let project = case!(
-        "plugin-verifier-on-the-workstation",
-        "sandbox",
-        "nftables",
-        "python3"
-    );
+    let project = case("plugin-verifier-on-the-workstation");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
 
+#[needs("docker")]
 #[test]
-#[ignore = "needs docker"]
 fn heartbeat_follows_a_container() {
-    let project = case!("swapped-address-fails-a-healthy-service", "docker");
+    let project = case("swapped-address-fails-a-healthy-service");
     project.kitchen(GATE).succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn bare_connection_does_not_meet_a_pause() {
-    let project = case!("tcp-heartbeat-beside-a-pause", "sandbox");
+    let project = case("tcp-heartbeat-beside-a-pause");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn url_in_a_pattern_is_no_host() {
-    let project = case!("url-in-a-pattern-fails-the-gate", "sandbox");
+    let project = case("url-in-a-pattern-fails-the-gate");
     project.kitchen(GATE).succeeds();
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn word_in_a_command_is_no_evidence() {
-    let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
+    let project = case("word-in-a-command-counts-as-evidence");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
 

@@ -1,7 +1,7 @@
 //! A property of verdicts: in whatever cluster, one check that must fail turns the run red and is named.
 #![cfg(unix)]
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -73,8 +73,8 @@ fn cluster(nodes: &[Node], wrong: Option<usize>) -> (Project, usize) {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
 
+    #[needs("time")]
     #[test]
-    #[ignore = "slow"]
     fn one_check_that_must_fail_turns_the_run_red_and_is_named(nodes in nodes(), pick in any::<prop::sample::Index>()) {
         let (green, checks) = cluster(&nodes, None);
         green.kitchen("test").succeeds();

@@ -4,14 +4,9 @@
 
 use banquet_test_kit::repository;
 
-use crate::support::{Project, require};
+use crate::support::Project;
 
 fn assert_both_verdicts(group: &str, name: &str) {
-    require("sandbox");
-    require("compose");
-    require("curl");
-    require("nftables");
-    require("python3");
     let run = |is_broken| {
         let project = Project::copy_of(&format!(
             "tests/data/pairs/{group}/{}",
@@ -34,8 +29,8 @@ fn assert_both_verdicts(group: &str, name: &str) {
 macro_rules! pairs {
     ($group:ident: $($name:ident)+) => {
         mod $group {
-            $(#[test]
-            #[ignore = "needs compose, curl, nftables, python3, sandbox"]
+            $(#[crate::support::needs("compose", "curl", "nftables", "python3", "sandbox")]
+            #[test]
             fn $name() {
                 super::assert_both_verdicts(stringify!($group), stringify!($name));
             })+

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use banquet_test_kit::{Project, require};
+use banquet_test_kit::{Project, needs};
 use serde_json::{Value, json};
 
 use super::history::{merge, shard};
@@ -148,10 +148,9 @@ fn shard_of_another_build_is_refused() {
         .complains("another pipeline");
 }
 
+#[needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn shard_of_another_commit_is_refused() {
-    require("git");
     let project = shard(&[]);
     commit_all(project.path());
     project.kitchen(FIRST).succeeds();

@@ -1,6 +1,6 @@
 //! Runs are recorded, and shown again for people and for build servers.
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 
 /// A cluster whose second member fails its test at first, and whose last step fails.
 const CLUSTER: &str = "\
@@ -196,8 +196,8 @@ multisuites:
 - {name: good, steps: [converge b, verify b]}
 ";
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn on_a_build_server_clusters_are_reported_as_blocks_and_failures_last() {
     let project = Project::new().file("kitchen.yml", FOUR).env("CI", "true");
     let ran = project.kitchen("test -c 4").exits(11);

@@ -10,7 +10,7 @@ use banquet_test_kit::find_processes;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use crate::support::{Project, Ran, project_id, require, send_signal};
+use crate::support::{Project, Ran, needs, project_id, send_signal};
 
 const RUNS: u64 = 50;
 const AT_ONCE: u64 = 5;
@@ -80,10 +80,9 @@ fn run_with_stall(seed: u64, usual_length: Duration) -> Ran {
     running.wait()
 }
 
+#[needs("time", "sandbox")]
 #[test]
-#[ignore = "slow, needs sandbox"]
 fn healthy_cluster_is_never_blamed_for_a_stall() {
-    require("sandbox");
     let length = healthy_project().kitchen(COMMAND).succeeds().took;
     let mut counts = BTreeMap::new();
     for first in (0..RUNS).step_by(AT_ONCE as usize) {

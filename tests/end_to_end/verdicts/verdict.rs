@@ -1,6 +1,6 @@
 //! What counts as a verdict: a test that ran, a failure that was expected, a check that can fail.
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 
 const DUMMIES: &str = "driver: dummy
 transport: dummy
@@ -71,8 +71,8 @@ fn no_test_is_never_a_passed_case() {
     assert!(junit.contains("failures=\"1\""), "{junit}");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn only_the_steps_own_no_is_the_failure_that_it_expects() {
     let meant = [
         "step: run, command: 'false'",

@@ -1,14 +1,13 @@
 //! Workers and services that go down, with real systemd, Compose and sandboxes.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 const TEST: &str = "test --destroy=always";
 const GATE: &str = "test --destroy=always --gate";
 
 /// The converge gives each of `units` to `systemd-run --unit`.
 fn with_units(units: &[&str], steps: &str) -> Project {
-    require("docker-systemd");
     let script: String = units
         .iter()
         .flat_map(|unit| ["systemd-run --unit ", unit, "\n"])
@@ -26,8 +25,8 @@ multisuites: [{{name: shop, steps: [converge app, {steps}]}}]"
         .file("units.sh", &script)
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn units_that_fail_or_restart_are_a_weak_pass() {
     let units = [
         "loops -p Restart=always sh -c 'sleep 3; exit 1'",
@@ -48,8 +47,8 @@ fn units_that_fail_or_restart_are_a_weak_pass() {
     project.kitchen("report --judge --gate").exits(10);
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn neither_commands_nor_a_reboot_hide_a_crash_loop() {
     let units = ["worker -p Restart=always sh -c 'sleep 2; exit 1'"];
     with_units(
@@ -61,8 +60,8 @@ fn neither_commands_nor_a_reboot_hide_a_crash_loop() {
     .prints("warning[member-down]");
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn slow_journal_does_not_hide_a_crash_loop() {
     let units = ["worker -p Restart=always sh -c 'sleep 2; exit 1'"];
     let project = with_units(&units, "sleep 5s, {step: exec app, command: id}");
@@ -78,8 +77,8 @@ chmod +x /usr/local/bin/journalctl
         .prints_no("not measured");
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn jobs_and_planned_ends_of_units_pass_a_gate() {
     let units = [
         "job --no-block -p Type=oneshot sh -c 'sleep 2; exit 1'",
@@ -100,10 +99,9 @@ fn jobs_and_planned_ends_of_units_pass_a_gate() {
     .prints_no("not measured");
 }
 
+#[needs("compose")]
 #[test]
-#[ignore = "needs compose"]
 fn service_that_quits_under_a_fault_is_not_a_job_unless_the_file_says_so() {
-    require("compose");
     let project = Project::copy_of("tests/data/observe/compose-worker-quits-under-a-fault");
     project
         .kitchen(TEST)
@@ -115,22 +113,18 @@ fn service_that_quits_under_a_fault_is_not_a_job_unless_the_file_says_so() {
     project.kitchen(GATE).succeeds();
 }
 
+#[needs("curl", "sandbox")]
 #[test]
-#[ignore = "needs curl, sandbox"]
 fn accepted_restart_does_not_hide_a_later_crash() {
-    require("sandbox");
-    require("curl");
     Project::copy_of("tests/data/observe/accepted-restart-hides-a-later-crash")
         .kitchen(GATE)
         .exits(10)
         .prints("warning[member-down]");
 }
 
+#[needs("python3", "sandbox")]
 #[test]
-#[ignore = "needs python3, sandbox"]
 fn service_that_a_fault_leaves_down_is_named() {
-    require("sandbox");
-    require("python3");
     let file = "driver: sandbox
 provisioner: {name: shell, command: 'python3 -m http.server 8080 >/dev/null 2>&1 &'}
 platforms: [{name: host}]
@@ -153,8 +147,8 @@ multisuites:
         .prints("is still down at the end");
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn signal_without_an_end_excuses_only_the_first_death_of_its_unit() {
     let steps = "{step: kill app, process: sleep}, sleep 3s, {step: exec app, command: id}";
     with_units(&["worker -p Restart=always sleep 999"], steps)
@@ -169,8 +163,8 @@ fn signal_without_an_end_excuses_only_the_first_death_of_its_unit() {
     .prints("warning[member-down]");
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn command_excuses_a_crash_only_if_it_has_restarted_a_unit() {
     let units = [
         "worker -p Restart=always sh -c 'until rm /run/order; do sleep 0.1; done; exit 1'",
@@ -188,8 +182,8 @@ fn command_excuses_a_crash_only_if_it_has_restarted_a_unit() {
         .succeeds();
 }
 
+#[needs("docker-systemd")]
 #[test]
-#[ignore = "needs docker-systemd"]
 fn unit_that_quits_under_a_fault_fails() {
     let project = with_units(
         &[],

@@ -5,11 +5,11 @@ use std::path::Path;
 use banquet_test_kit::stand_ins::windows::StandIn;
 
 use super::{on, running};
-use crate::plugins::pages::blocks;
-use crate::support::{Project, require};
+use crate::pages::plugins::blocks;
+use crate::support::{Project, needs};
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_script_gets_its_arguments_data_and_files() {
     let machine = StandIn::start("");
     let project = on(
@@ -37,8 +37,8 @@ verifier: {name: shell, remote_exec: true, junit: '$env:TEMP\r.xml', command: "'
     );
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_script_that_throws_or_does_not_parse_fails() {
     let machine = StandIn::start("");
     for script in [
@@ -53,8 +53,8 @@ fn a_script_that_throws_or_does_not_parse_fails() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_converge_survives_its_reboot_only_if_it_may_run_again() {
     let machine = StandIn::start("");
     let once = r"if (!(Test-Path C:\rebooted)) { New-Item C:\rebooted; shutdown; Start-Sleep 600 }";
@@ -70,8 +70,8 @@ fn a_converge_survives_its_reboot_only_if_it_may_run_again() {
         .complains("retry_on_exit_code");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn chef_is_installed_once_and_sees_only_the_present_files() {
     let machine = StandIn::start("");
     // Stand-ins for the installer and the client.
@@ -104,8 +104,8 @@ fn chef_is_installed_once_and_sees_only_the_present_files() {
         .prints_no("old.rb");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn pester_reports_cases_also_after_a_failure() {
     let machine = StandIn::start("");
     let page = Path::new("plugins/pester/README.md");
@@ -139,10 +139,9 @@ fn pester_reports_cases_also_after_a_failure() {
     project.kitchen("verify").exits(10);
 }
 
+#[needs("testinfra", "winrm")]
 #[test]
-#[ignore = "needs testinfra, winrm"]
 fn testinfra_logs_in_by_itself() {
-    require("testinfra");
     let machine = StandIn::start("");
     let test = "def test_name(host):\n    \
                 assert host.check_output('echo $COMPUTERNAME') == 'STAND-IN'\n";
@@ -177,8 +176,8 @@ fn what_needs_a_posix_shell_is_refused_before_a_machine_is_made() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn every_script_parses_and_needs_no_powershell_7() {
     let machine = StandIn::start("");
     let script = r#"$ErrorActionPreference = 'Stop'

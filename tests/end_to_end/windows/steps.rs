@@ -3,7 +3,7 @@
 use banquet_test_kit::stand_ins::windows::StandIn;
 
 use super::on;
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 fn steps(machine: &StandIn, steps: &str) -> Project {
     on(
@@ -22,10 +22,9 @@ fn fixture(machine: &StandIn, more: &str) -> Project {
         .fold(project, |it, (name, value)| it.env(name, value))
 }
 
+#[needs("docker", "winrm")]
 #[test]
-#[ignore = "needs docker, winrm"]
 fn the_fixture_passes_with_a_heartbeat_and_a_partition() {
-    require("docker");
     let machine = StandIn::start("");
     let project = fixture(
         &machine,
@@ -49,10 +48,9 @@ fn the_fixture_passes_with_a_heartbeat_and_a_partition() {
     );
 }
 
+#[needs("docker", "winrm")]
 #[test]
-#[ignore = "needs docker, winrm"]
 fn a_fault_that_would_have_no_effect_is_refused() {
-    require("docker");
     let machine = StandIn::start("");
     fixture(&machine, "  - {step: drop client, percent: 5}")
         .kitchen("test")
@@ -65,8 +63,8 @@ fn a_fault_that_would_have_no_effect_is_refused() {
         .complains("it is off (Public)");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_shell_that_the_machine_reaped_is_replaced() {
     let machine = StandIn::start("--idle-seconds 3");
     steps(
@@ -85,8 +83,8 @@ fn a_shell_that_the_machine_reaped_is_replaced() {
     );
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_mistake_in_powershell_is_no_expected_failure() {
     let machine = StandIn::start("");
     for (command, code) in [("throw 1", 0), ("if (", 10), ("Get-Nothing", 10)] {
@@ -99,10 +97,9 @@ fn a_mistake_in_powershell_is_no_expected_failure() {
     }
 }
 
+#[needs("opentofu", "winrm")]
 #[test]
-#[ignore = "needs opentofu, winrm"]
 fn a_module_gives_the_login_of_a_windows_member() {
-    require("opentofu");
     let machine = StandIn::start("");
     let settings = machine.settings();
     let login = serde_json::json!({
@@ -118,8 +115,8 @@ fn a_module_gives_the_login_of_a_windows_member() {
     project.kitchen("test").succeeds();
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn command_of_a_multisuite_stops_at_its_first_failure() {
     let machine = StandIn::start("");
     let step =

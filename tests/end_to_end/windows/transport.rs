@@ -12,7 +12,7 @@ use banquet_winrm::Winrm;
 use serde_json::{Value, json};
 
 use super::{on, running};
-use crate::support::{Project, require};
+use crate::support::{Project, needs};
 
 async fn conforms(transport: impl Transport + 'static, settings: Value) {
     let port = TcpListener::bind("127.0.0.1:0")
@@ -31,8 +31,8 @@ async fn conforms(transport: impl Transport + 'static, settings: Value) {
     banquet_sdk_testing::connection(&subject).await;
 }
 
+#[needs("winrm")]
 #[tokio::test]
-#[ignore = "needs winrm"]
 async fn winrm_conforms_with_the_small_envelopes_of_old_servers() {
     let machine = StandIn::start("--max-envelope-kb 150");
     conforms(Winrm, machine.settings()).await;
@@ -55,18 +55,16 @@ fn over_ssh(machine: &StandIn, shell: &str) -> Value {
     json!({"name": "ssh", "username": "root", "ssh_key": at("id"), "proxy_command": format!("/usr/sbin/sshd -i -f {}", at("sshd"))})
 }
 
+#[needs("winrm", "root")]
 #[tokio::test]
-#[ignore = "needs winrm, root"]
 async fn ssh_conforms() {
-    require("root");
     let machine = StandIn::start("");
     conforms(banquet_ssh::Ssh::default(), over_ssh(&machine, "sh")).await;
 }
 
+#[needs("winrm", "root")]
 #[test]
-#[ignore = "needs winrm, root"]
 fn powershell_as_the_login_shell_keeps_the_exit_code() {
-    require("root");
     let machine = StandIn::start("");
     let config = json!({"transport": over_ssh(&machine, "powershell"), "provisioner": {"name": "shell", "command": "exit 35"}});
     on(&machine, &config.to_string())
@@ -75,8 +73,8 @@ fn powershell_as_the_login_shell_keeps_the_exit_code() {
         .complains("exit code 35");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn pywinrm_and_pypsrp_accept_the_stand_in() {
     for (scheme, options) in [("http", ""), ("https", "--https")] {
         let machine = StandIn::start(options);
@@ -91,8 +89,8 @@ fn pywinrm_and_pypsrp_accept_the_stand_in() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn each_way_to_log_in_works_and_leaves_no_shell() {
     for (options, keys) in [
         ("", r"username: 'LAB\jörg'"),
@@ -122,8 +120,8 @@ fn each_way_to_log_in_works_and_leaves_no_shell() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn client_certificate_fails_at_once_with_a_default_listener() {
     let machine = StandIn::start("--https");
     let keys = format!(
@@ -138,8 +136,8 @@ fn client_certificate_fails_at_once_with_a_default_listener() {
         .complains("clientcertnegotiation=enable");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn each_refusal_says_what_to_do() {
     for (options, keys, code, said) in [
         (
@@ -180,8 +178,8 @@ fn each_refusal_says_what_to_do() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn the_page_of_a_web_server_or_a_proxy_is_quoted() {
     let machine = StandIn::start("");
     for status in [200, 407] {
@@ -206,8 +204,8 @@ fn the_page_of_a_web_server_or_a_proxy_is_quoted() {
     }
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn a_quiet_command_outlasts_the_operation_timeout() {
     let machine = StandIn::start("");
     running(&machine, "operation_timeout: 1", "Start-Sleep 3; exit 9")
@@ -216,8 +214,8 @@ fn a_quiet_command_outlasts_the_operation_timeout() {
         .complains("exit code 9");
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn an_elevated_command_runs_as_a_task_that_is_removed() {
     let machine = StandIn::start("");
     let project = on(
@@ -233,8 +231,8 @@ fn an_elevated_command_runs_as_a_task_that_is_removed() {
     assert_eq!(machine.path("Tasks").read_dir().unwrap().count(), 0);
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn destroy_ends_the_command_of_a_killed_run() {
     for keys in ["", "elevated: true"] {
         let machine = StandIn::start("--max-shells 1");
@@ -259,8 +257,8 @@ fn destroy_ends_the_command_of_a_killed_run() {
     }
 }
 
+#[needs("winrm")]
 #[tokio::test]
-#[ignore = "needs winrm"]
 async fn many_files_need_few_requests_and_are_sent_once() {
     let machine = StandIn::start("");
     let project = Project::new().file("tree/0", "");
@@ -305,8 +303,8 @@ async fn many_files_need_few_requests_and_are_sent_once() {
     );
 }
 
+#[needs("winrm")]
 #[test]
-#[ignore = "needs winrm"]
 fn login_gives_the_password_on_standard_input() {
     let machine = StandIn::start("");
     let project = on(&machine, "{}").script(

@@ -3,12 +3,11 @@
 use banquet_sdk::Exec;
 use banquet_sdk_tools::powershell::{self, Local};
 use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::tool;
+use banquet_test_kit::needs;
 
+#[needs("winrm")]
 #[tokio::test]
-#[ignore = "needs winrm"]
 async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() {
-    banquet_test_kit::require_with("winrm", tool::needs("pwsh", "").map(drop));
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("file"), "content").unwrap();
     let mut exec = Exec::new("Get-Content file\n$env:WORD\nexit 7");
@@ -21,10 +20,9 @@ async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() 
     );
 }
 
+#[needs("winrm")]
 #[tokio::test]
-#[ignore = "needs winrm"]
 async fn a_background_process_outlives_its_command_and_does_not_block_it() {
-    banquet_test_kit::require_with("winrm", tool::needs("pwsh", "").map(drop));
     let directory = tempfile::tempdir().unwrap();
     let exec = Exec::new("[Diagnostics.Process]::Start('sleep', '600').Id");
     let (local, output) = (Local(directory.path().into()), Collect::default());

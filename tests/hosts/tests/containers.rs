@@ -1,5 +1,7 @@
 //! Real containers, with an engine at a TCP address.
 
+use banquet_test_kit::needs;
+
 use crate::support::{LIMIT, Project, Watcher, assert_has};
 
 /// The address of the engine, such as `tcp://127.0.0.1:2375`.
@@ -22,8 +24,8 @@ fn pair(engine: &str, steps: &str) -> Project {
         .file("site/pages/hello", "hello world")
 }
 
+#[needs("hosts")]
 #[test]
-#[ignore = "needs hosts"]
 fn a_docker_cluster_is_converged_partitioned_and_verified() {
     let engine = engine();
     let ask = "timeout 2 wget -qO- http://web:8080/pages/hello";
@@ -38,8 +40,8 @@ fn a_docker_cluster_is_converged_partitioned_and_verified() {
     assert_has(&pair(&engine, &steps).kitchen(&["test"], 0), "hello world");
 }
 
+#[needs("hosts")]
 #[test]
-#[ignore = "needs hosts"]
 fn downloaded_files_keep_their_contents_whatever_their_names() {
     let engine = engine();
     let steps = "{step: exec app, command: 'mkdir /out; cd /out; for name in Log log 12:00 nul log\\\\x; do printf \"%s\\n\" $name >$name; done'}\n\
@@ -55,8 +57,8 @@ fn downloaded_files_keep_their_contents_whatever_their_names() {
     assert_eq!(contents, ["12:00\n", "Log\n", "log\n", "log\\x\n", "nul\n"]);
 }
 
+#[needs("hosts")]
 #[test]
-#[ignore = "needs hosts"]
 fn destroy_after_a_kill_removes_the_containers() {
     let engine = engine();
     let watcher = Watcher::new();
@@ -95,8 +97,8 @@ fn has_container(engine: &str, id: &str) -> bool {
     status.ends_with(b"200")
 }
 
+#[needs("hosts")]
 #[test]
-#[ignore = "needs hosts"]
 fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
     let engine = engine();
     let config = "driver: {name: docker, image: 'banquet/debian-ssh:1', pull: never, run_command: ''}\n\
@@ -122,9 +124,9 @@ fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
     }
 }
 
+#[needs("hosts")]
 #[test]
 #[cfg(windows)]
-#[ignore = "needs hosts"]
 fn the_engine_is_reached_through_a_named_pipe() {
     let engine = engine();
     let pipe = format!(r"\\.\pipe\banquet-test-{}", std::process::id());

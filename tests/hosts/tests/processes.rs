@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use banquet_test_kit::needs;
+
 use crate::support::{LIMIT, Project, Watcher, assert_has, finish};
 
 #[test]
@@ -39,8 +41,8 @@ fn ctrl_c_ends_the_commands_and_the_run() {
     assert!(holder.ends_within(LIMIT));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_timeout_ends_the_whole_tree() {
     let watcher = Watcher::new();
     let step = watcher

@@ -3,7 +3,7 @@
 //! - [`Project`] runs the `kitchen` command in a temporary [`Directory`].
 //! - [`Fixture`], [`Machine`] and [`Container`] call a plugin directly.
 //! - [`serve`] starts `kitchen serve`, and sends it requests.
-//! - [`require`] and [`ignore_without`] name the requirements of a test.
+//! - [`needs`] names the requirements of a test.
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`network_faults`] tests the effects of a back end of network faults.
 //! - [`stock_kernel`] runs tests on Debian's kernel.
@@ -32,13 +32,12 @@ pub mod serve;
 pub mod stand_ins;
 pub mod stock_kernel;
 
-pub use banquet_test_macros::ignore_without;
+pub use banquet_test_macros::needs;
 pub use command::{Project, Ran, Running, kitchen_path};
 pub use directory::{Directory, repository};
 pub use environment::isolate;
 pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
 pub use process::{ask_docker, check_command, find_processes, send_signal};
 pub use requirements::{
-    check_images, compose_command, corpus, has_containerd_store, is_available, require,
-    require_with, small_guest,
+    check_images, compose_command, corpus, has_containerd_store, is_available, require, small_guest,
 };

@@ -1,35 +1,21 @@
 //! The requirements that tests can name, and how each one is checked.
 
-use std::fmt::Display;
 use std::path::PathBuf;
+use std::process::Command;
 
 use crate::basics;
 use crate::directory::repository;
 use crate::process::check_command;
-use crate::stand_ins::remote_engine;
+use crate::stand_ins::{remote_engine, sshd};
 
 const NATS_RECIPE: &str = "fixtures/known-failures/unsynced-writes";
 
-/// Fails the test unless this machine meets the requirement. A test that calls it must also have the
-/// attribute `ignore` or [`ignore_without`](crate::ignore_without).
+/// Fails the test unless this machine meets the requirement. The attribute [`needs`](crate::needs) calls it.
+#[doc(hidden)]
 #[track_caller]
 pub fn require(need: &str) {
-    require_with(need, check_requirement(need));
-}
-
-/// Like [`require`], for a requirement that the test has checked itself.
-#[track_caller]
-pub fn require_with<T>(need: &str, found: Result<T, impl Display>) -> T {
-    // `tests/run` sets it to the `needs` of the suite.
-    if let Ok(allowed) = std::env::var("BANQUET_ALLOW") {
-        assert!(
-            basics::NAMES.contains(&need) || allowed.split(',').any(|name| name == need),
-            "this test needs {need}: mark it with `#[ignore]`, and put it into a suite with that need"
-        );
-    }
-    match found {
-        Ok(value) => value,
-        Err(reason) => panic!("this test needs {need}: {reason}"),
+    if let Err(reason) = check_requirement(need) {
+        panic!("this test needs {need}: {reason}");
     }
 }
 
@@ -38,78 +24,99 @@ pub fn is_available(need: &str) -> bool {
     banquet_sdk_testing::requires_with(need, || check_requirement(need)).is_some()
 }
 
+/// `install_requirement` in .ci/install.sh installs them.
 fn check_requirement(need: &str) -> Result<(), String> {
     match need {
-        basic if basics::NAMES.contains(&basic) => basics::check(basic).map_err(|error| error.to_string()),
-        "chromium" => crate::chromium::is_there(),
-        "xmllint" => check_command("xmllint", &["--version"]),
-        "rake" => check_command("rake", &["--version"]),
-        "ruby" => check_command("ruby", &["--version"]),
-        "uidmap" => check_command(
-            "sh",
-            &["-c", "command -v newuidmap && command -v newgidmap"],
-        ),
-        "nginx" => check_command("/usr/sbin/nginx", &["-v"]),
-        "bats" => check_command("bats", &["--version"]),
-        "testinfra" => check_command("pytest", &["--ssh-identity-file=/", "--version"]),
-        "buildx" => check_command("docker-buildx", &["version"]),
-        "testcontainers" => check_command("testcontainers-python", &["-c", "import testcontainers"]),
-        "serverspec" => check_command("rspec", &["--version"]),
-        "python3" => check_command("python3", &["--version"]),
-        "nftables" => {
-            check_command("nft", &["--version"]).and_then(|()| check_command("ip", &["-V"]))
+        basic if basics::NAMES.contains(&basic) => {
+            basics::check(basic).map_err(|error| error.to_string())
         }
-        "iptables" => check_command("sh", &["-c", "iptables -V && ip6tables -V && ip -V"]),
-        "netem" => check_command(&repository().join("tests/kit/has-netem").to_string_lossy(), &[]),
-        "nsenter" => check_command("nsenter", &["--version"]),
-        "pgrep" => check_command("pgrep", &["--version"]),
-        "ps" => check_command("ps", &["-o", "pid="]),
-        "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
-        "bindfs" => check_command("bindfs", &["--version"]),
-        "ntfs-3g" => check_command("lowntfs-3g", &["--version"]),
-        "jq" => check_command("jq", &["--version"]),
-        "curl" => check_command("curl", &["--version"]),
-        "git" => check_command("git", &["--version"]),
-        "openssl" => check_command("openssl", &["version"]),
-        "schemathesis" => check_command("schemathesis", &["--version"]),
-        "make" => check_command("make", &["--version"]),
-        "podman" => check_command("podman", &["--version"]),
-        "registry" => check_command("docker-registry", &["--version"]),
+
+        "apparmor" => check_script("apparmor_parser --version | grep 'version [4-9]'"),
+        "ansible" => check_command("ansible-playbook", &["--version"]),
+        "buildx" => check_command("docker", &["buildx", "version"]),
+        "chromium" => crate::chromium::is_there(),
+        "netem" => check_fixture("tests/kit/has-netem", &[]),
         "nextest" => check_command("cargo", &["nextest", "--version"]),
-        "sshpass" => check_command("sshpass", &["-V"]),
+        "nftables" => check_script("nft --version && ip -V"),
+        "nginx" => check_command("/usr/sbin/nginx", &["-v"]),
+        "ntfs-3g" => check_command("lowntfs-3g", &["--version"]),
+        "opentofu" => check_command("tofu", &["version"]),
+        "registry" => check_command("docker-registry", &["--version"]),
+        "route" => check_script("ip route show default | grep ."),
+        "serverspec" => check_command("ruby", &["-e", "require 'serverspec'"]),
+        "testcontainers" => check_script("testcontainers-python -c 'import testcontainers'"),
+        "testinfra" => check_command("pytest", &["--ssh-identity-file=/", "--version"]),
+        "uidmap" => check_script("command -v newuidmap && command -v newgidmap"),
+
         "docker" => check_images(&["busybox"]),
-        "current-engine" => check_command(
-            "sh",
-            &["-c", "docker info --format 'v{{.CgroupVersion}} {{.DriverStatus}}' | grep '^v2 .*snapshotter'"],
-        )
-        .and_then(|()| check_images(&["busybox"])),
-        "apparmor" => check_command("sh", &["-c", "apparmor_parser --version | grep 'version [4-9]'"]),
         "docker-debian" => check_images(&["debian"]),
         "compose" => check_images(&["busybox"]).and_then(|()| compose_command().map(drop)),
-        "remote-engine" => remote_engine::check_programs(),
-        "ansible" => check_command("ansible-playbook", &["--version"]),
-        "vagrant" => check_command("vagrant", &["--version"])
-            .and_then(|()| check_images(&["debian-vagrant"])),
-        "qemu" => check_command("qemu-system-x86_64", &["--version"])
-            .and_then(|()| check_command("qemu-img", &["--version"]))
-            .and_then(|()| small_guest().map(drop)),
-        "qemu-nats" if repository().join(NATS_RECIPE).join("images/version").exists() => check_requirement("qemu"),
-        "qemu-nats" => Err(format!("run {NATS_RECIPE}/build")),
-        "stock-kernel" if repository().join("fixtures/stock-kernel/images/version").exists() => {
-            check_command("qemu-system-x86_64", &["--version"])
-        }
-        "stock-kernel" => Err("run fixtures/stock-kernel/build".into()),
-        "opentofu" => check_command("tofu", &["version"]),
-        "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
-        "metal" => crate::stand_ins::lab::check(),
+        "current-engine" => check_script(
+            "docker info --format 'v{{.CgroupVersion}} {{.DriverStatus}}' | grep '^v2 .*snapshotter'",
+        ),
         "openstack" => check_images(&["debian-openstack"]),
+        "remote-engine" => remote_engine::check_programs(),
+        "vagrant" => check_program("vagrant").and_then(|()| check_images(&["debian-vagrant"])),
         image if image.starts_with("service-") => check_images(&[image]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.
         image if image.starts_with("docker-") => {
             check_images(&[&image.replace("docker", "debian")])
         }
-        other => panic!("{other} is not a requirement that the test kit knows"),
+
+        "qemu" => check_script("qemu-system-x86_64 --version && qemu-img --version")
+            .and_then(|()| small_guest().map(drop)),
+        "qemu-nats" => check_guest(NATS_RECIPE),
+        "stock-kernel" => check_guest("fixtures/stock-kernel"),
+        "metal" => crate::stand_ins::lab::check(),
+        "kubernetes" => check_fixture("fixtures/kubernetes/cluster", &["programs"]),
+        "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
+        "sshd" => sshd::check_programs(),
+        "winrm" => check_program("pwsh"),
+        "moto" => check_script(r#""${BANQUET_MOTO:-python3}" -c 'import moto'"#),
+
+        "corpus" | "compose-corpus" => check_variable(&corpus_variable(need)),
+        "hosts" => check_variable("BANQUET_HOSTS_DOCKER"),
+        "released-kitchen" => check_variable("BANQUET_RELEASES"),
+        program => check_program(program),
     }
+}
+
+fn check_program(name: &str) -> Result<(), String> {
+    match banquet_sdk_tools::tool::on_path(name) {
+        Some(_) => Ok(()),
+        None => Err(format!("there is no `{name}` on the PATH")),
+    }
+}
+
+fn check_script(script: &str) -> Result<(), String> {
+    check_command("sh", &["-c", script])
+}
+
+fn check_fixture(path: &str, arguments: &[&str]) -> Result<(), String> {
+    let mut command = Command::new(repository().join(path));
+    match command.args(arguments).output() {
+        Ok(output) if output.status.success() => Ok(()),
+        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+        Err(error) => Err(format!("{path}: {error}")),
+    }
+}
+
+fn check_guest(fixture: &str) -> Result<(), String> {
+    if !repository().join(fixture).join("images/version").exists() {
+        return Err(format!("run {fixture}/build"));
+    }
+    check_program("qemu-system-x86_64")
+}
+
+fn check_variable(name: &str) -> Result<(), String> {
+    match std::env::var_os(name) {
+        Some(_) => Ok(()),
+        None => Err(format!("{name} is not set")),
+    }
+}
+
+fn corpus_variable(need: &str) -> String {
+    format!("BANQUET_{}", need.to_uppercase().replace('-', "_"))
 }
 
 /// Whether Docker has these images of `fixtures/images`.
@@ -123,9 +130,8 @@ pub fn check_images(names: &[&str]) -> Result<(), String> {
 /// The folder of public files for the requirement `corpus` or `compose-corpus`, which `BANQUET_CORPUS` or
 /// `BANQUET_COMPOSE_CORPUS` names. The files are not part of the project.
 pub fn corpus(need: &str) -> PathBuf {
-    let variable = format!("BANQUET_{}", need.to_uppercase().replace('-', "_"));
-    let found = std::env::var_os(&variable).ok_or(format!("{variable} is not set"));
-    let folder = repository().join(require_with(need, found));
+    let variable = corpus_variable(need);
+    let folder = repository().join(std::env::var_os(&variable).expect(&variable));
     assert!(folder.is_dir(), "{variable} does not name a folder");
     folder
 }

@@ -3,13 +3,11 @@
 use std::process::Command;
 
 use crate::directory::repository;
-use crate::requirements::require;
 
 /// Returns the output of a command, which must succeed. The kernel lacks `missing_modules`, and `nft_numgen`
 /// as LinuxKit does.
 #[track_caller]
 pub fn run(command: &[&str], missing_modules: &[&str]) -> String {
-    require("stock-kernel");
     let output = Command::new(repository().join("fixtures/stock-kernel/run"))
         .env(
             "WITHOUT",

@@ -5,50 +5,72 @@ mod basics;
 #[cfg(test)]
 mod missing;
 
-use proc_macro::TokenStream;
+use proc_macro::{Delimiter, Group, TokenStream, TokenTree};
 
 const MISSING_BASICS: &str = env!("MISSING_BASICS");
 
-/// `#[ignore_without("sandbox", "root")]` ignores a test of the first level if this machine lacks one of these
-/// basic requirements. A test that needs any other tool has a plain `#[ignore = "needs TOOL"]`.
+/// The need of a test that takes more than about two seconds. Every machine has it.
+const TIME: &str = "time";
+
+/// Names what a test needs, as in `#[needs("docker", "root")]`.
+///
+/// A test with only basic needs is in the first level, unless this machine lacks one. Any other need makes it
+/// an ignored test, which the suite of its module runs. A test that is run without one of its needs fails.
 #[proc_macro_attribute]
-pub fn ignore_without(needs: TokenStream, test: TokenStream) -> TokenStream {
+pub fn needs(list: TokenStream, test: TokenStream) -> TokenStream {
+    let list = list.to_string();
+    let needs = parse_needs(&list);
+    let mut tokens: Vec<TokenTree> = test.into_iter().collect();
     // Once `#[test]` has been expanded, an `ignore` has no effect.
     assert!(
-        test.clone()
-            .into_iter()
-            .any(|token| is_test_attribute(&token.to_string())),
-        "write `ignore_without` above `#[test]`"
+        tokens.iter().any(is_test_attribute),
+        "write `needs` above `#[test]`"
     );
-    let attribute = choose_attribute(&needs.to_string(), MISSING_BASICS);
-    let mut tokens: TokenStream = attribute.parse().expect("an attribute");
-    tokens.extend(test);
-    tokens
+    let Some(TokenTree::Group(body)) = tokens.pop() else {
+        panic!("`needs` belongs to a function");
+    };
+
+    let mut statements = parse(&write_checks(&needs));
+    statements.extend(body.stream());
+    let mut checked_body = Group::new(Delimiter::Brace, statements);
+    checked_body.set_span(body.span());
+    tokens.push(checked_body.into());
+
+    let mut expanded = parse(&choose_attribute(&needs, MISSING_BASICS));
+    expanded.extend(tokens);
+    expanded
 }
 
-fn is_test_attribute(token: &str) -> bool {
-    let token = token.replace(' ', "");
+fn parse(code: &str) -> TokenStream {
+    code.parse().expect("valid Rust")
+}
+
+fn parse_needs(list: &str) -> Vec<&str> {
+    let needs = list.split_terminator(',');
+    needs.map(|need| need.trim().trim_matches('"')).collect()
+}
+
+fn is_test_attribute(token: &TokenTree) -> bool {
+    let token = token.to_string().replace(' ', "");
     token == "[test]" || token.starts_with("[tokio::test")
 }
 
-/// Both arguments are lists with commas. The result is empty if the test can run.
-fn choose_attribute(needs: &str, missing: &str) -> String {
-    let mut unmet = Vec::new();
-    for need in needs.split_terminator(',') {
-        let need = need.trim().trim_matches('"');
-        assert!(
-            basics::NAMES.contains(&need),
-            "{need} is not one of {}. Write `#[ignore = \"needs {need}\"]`.",
-            basics::NAMES.join(", ")
-        );
-        if missing.split(',').any(|name| name == need) {
-            unmet.push(need);
-        }
-    }
-    if unmet.is_empty() {
+fn write_checks(needs: &[&str]) -> String {
+    let checked = needs.iter().filter(|need| **need != TIME);
+    checked
+        .map(|need| format!("::banquet_test_kit::require({need:?});"))
+        .collect()
+}
+
+/// `missing` is a list with commas. The result is empty if the test is in the first level. `tests/run` reads
+/// the needs of a suite from these reasons.
+fn choose_attribute(needs: &[&str], missing: &str) -> String {
+    let is_at_hand =
+        |need: &&str| basics::NAMES.contains(need) && missing.split(',').all(|name| name != *need);
+    if needs.iter().all(is_at_hand) {
         return String::new();
     }
-    format!("#[ignore = \"needs {}\"]", unmet.join(", "))
+    format!("#[ignore = \"needs {}\"]", needs.join(", "))
 }
 
 #[cfg(test)]
@@ -76,19 +98,22 @@ mod tests {
     }
 
     #[test]
-    fn reason_names_only_the_unmet_requirements() {
-        let needs = r#""sandbox", "root""#;
-        assert_eq!(choose_attribute(needs, ""), "");
-        assert_eq!(choose_attribute(needs, "user-sandbox"), "");
+    fn basic_needs_ignore_a_test_only_if_one_is_missing() {
+        let needs = parse_needs(r#""sandbox", "root","#);
+        assert_eq!(choose_attribute(&needs, ""), "");
+        assert_eq!(choose_attribute(&needs, "user-sandbox"), "");
         assert_eq!(
-            choose_attribute(needs, "root,bash"),
-            r#"#[ignore = "needs root"]"#
+            choose_attribute(&needs, "root,bash"),
+            r#"#[ignore = "needs sandbox, root"]"#
         );
     }
 
     #[test]
-    #[should_panic(expected = "docker is not one of sandbox")]
-    fn other_tools_are_refused() {
-        choose_attribute(r#""docker""#, "");
+    fn other_needs_always_ignore_a_test() {
+        assert_eq!(
+            choose_attribute(&["docker", "root"], ""),
+            r#"#[ignore = "needs docker, root"]"#
+        );
+        assert_eq!(choose_attribute(&[TIME], ""), r#"#[ignore = "needs time"]"#);
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banquet_core::run::Cause;
+use banquet_test_kit::needs;
 use kitchen::report::Format;
 
 use super::{
@@ -10,8 +11,8 @@ use super::{
     project_with_backends,
 };
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn symptoms_of_one_bug_are_merged_and_those_of_two_are_not() {
     let settings = "only: db, rules: {recovers: 2s}";
     let one = project(settings, &[NO_RESTART]).explore(|_| {});
@@ -107,8 +108,8 @@ fn symptom_that_does_not_repeat_fails_nothing() {
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
     let bug = ("test -e /data/rows", "fail-on 2");
     let reproducer = assert_found(bug, "db", "recovers stop db");
@@ -134,8 +135,8 @@ fn symptom_after_a_slow_check_gets_no_harsher_faults() {
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
     // Each start of db removes the file, and only the next start of app1 misses it.
     let bug = (
@@ -160,8 +161,8 @@ fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
     sim.kitchen(&format!("test --file {path}")).exits(10);
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
     let mut sim = project_with_backends("service gives-up 50 queue");
     let results = sim
@@ -176,8 +177,8 @@ fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
     );
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let results = sim.explore(|_| {});

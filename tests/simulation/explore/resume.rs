@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banquet_core::run::Cause;
+use banquet_test_kit::needs;
 
 use super::{NO_RESTART, OLD_ADDRESS, SLOW_START, describe, names, project, project_with_backends};
 use crate::harness::Simulation;
@@ -16,8 +17,8 @@ fn allowed_delay_cannot_be_resumed_as_a_failure() {
     assert!(refusal.unwrap_err().message.contains("--fail-on damage"));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn interrupted_search_keeps_its_simplest_reproducer() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let whole = sim.explore(|_| {}).seconds;

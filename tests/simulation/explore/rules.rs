@@ -1,6 +1,7 @@
 //! Which rule a symptom breaks, and whether it is damage or a delay.
 
 use banquet_core::explore::Severity;
+use banquet_test_kit::needs;
 use kitchen::report::Format;
 
 use super::{IGNORES_TERM, NO_FAILOVER, SLOW_START, assert_found, describe, names, project};
@@ -18,8 +19,8 @@ fn forced_stop_is_reduced_to_a_plain_one() {
     assert_found(IGNORES_TERM, "db, fail_on: any", "stops stop db");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn hang_counts_only_behind_the_entrance() {
     let hang = ("curl lb,", "curl lb || sleep 99,");
     let results = project("fail_fast: true, fail_on: any", &[hang]).explore(|_| {});

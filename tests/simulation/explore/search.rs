@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use banquet_core::run::Cause;
+use banquet_test_kit::needs;
 use insta::assert_snapshot;
 use kitchen::report::Format;
 
@@ -43,8 +44,8 @@ fn lost_data_needs_a_new_machine() {
     assert_found(NO_VOLUME, "db", "recovers recreate db");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn client_is_killed_while_it_waits_for_its_server() {
     let bug = (
         "name: app1,",
@@ -54,8 +55,8 @@ fn client_is_killed_while_it_waits_for_its_server() {
     assert!(reproducer.contains("while it waits for db"), "{reproducer}");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn member_is_killed_again_while_it_starts() {
     let bug = (
         "test -e /data/rows || service stop",
@@ -65,8 +66,8 @@ fn member_is_killed_again_while_it_starts() {
     assert!(reproducer.contains("during its start"), "{reproducer}");
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn all_chosen_services_are_killed_at_once() {
     let results = project("only: [db, lb], budget: 5m", &[]).explore(|_| {});
     let mut trials = results.experiments.iter();
@@ -76,8 +77,8 @@ fn all_chosen_services_are_killed_at_once() {
     assert_eq!((trial.survived, &trial.broken[..]), (Some(false), &[][..]));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn early_start_lasts_until_a_slow_client_has_started() {
     let outage = |start: &str| {
         let suite = format!("name: lb, start: 'service stop; later {start} service start'");

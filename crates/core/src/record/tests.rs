@@ -108,8 +108,8 @@ fn output_that_comes_at_once_is_one_event() {
     }
 }
 
+#[banquet_test_kit::needs("time")]
 #[test]
-#[ignore = "slow"]
 fn a_long_record_is_in_parts_and_takes_no_more_room_than_it_may() {
     let dir = tempfile::tempdir().expect("a directory");
     let runs = Runs::new(dir.path());

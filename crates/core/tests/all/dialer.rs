@@ -13,7 +13,7 @@ use banquet_sdk::{
     Links, LoginCommand, Output, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, State,
     Status, Transport, async_trait,
 };
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 use tokio::io::AsyncWriteExt;
 
 use crate::support::{Project, open_session};
@@ -268,7 +268,7 @@ async fn wait_follows_its_member_and_its_peer() {
 }
 
 #[cfg(unix)]
-#[ignore_without("bash")]
+#[needs("bash")]
 #[tokio::test]
 async fn workload_follows_a_member_through_its_forwarded_port() {
     let workload =

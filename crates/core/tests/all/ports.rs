@@ -8,7 +8,7 @@ use banquet_dummy::driver::Dummy;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, PluginInfo, Result, State, Status, async_trait,
 };
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 
 use crate::support::{Project, open_session};
 
@@ -108,7 +108,7 @@ async fn failure_with_an_unreachable_address_is_not_a_verdict() {
     }
 }
 
-#[ignore_without("bash")]
+#[needs("bash")]
 #[tokio::test]
 async fn broken_engine_is_not_an_outage_of_the_service() {
     let step = "{step: run, command: 'bash connect {{peers.web.ports.80}}', expect_failure: true}";

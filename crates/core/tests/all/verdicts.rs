@@ -8,6 +8,7 @@ use banquet_core::plan::{self, Command};
 use banquet_core::run::{self, Cause, EventKind, Outcome, RunHandle};
 use banquet_core::verdict::rules::is_weak_pass;
 use banquet_sdk::monitor::Ending;
+use banquet_test_kit::needs;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
@@ -380,8 +381,8 @@ fn verdict_agrees_with_the_simulated_service() {
     check_property(&cases(), 500, &expected, |case| compare_with_truth(&case));
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn partial_losses_pass_only_if_they_are_allowed() {
     let expected = [Verdict::Weak, Verdict::Red];
     check_property(&cases_with_partial_loss(), 100, &expected, |case| {
@@ -389,8 +390,8 @@ fn partial_losses_pass_only_if_they_are_allowed() {
     });
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn stall_neither_causes_nor_hides_a_failure() {
     let values = (cases(), 1..4000_u64, 1000..5000_u64);
     let expected = [Verdict::Green, Verdict::Red, Verdict::Undecided];
@@ -414,8 +415,8 @@ fn stall_neither_causes_nor_hides_a_failure() {
     });
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn late_crash_of_a_member_that_nobody_asks_is_never_a_clean_pass() {
     let endings =
         prop::sample::select(&[Ending::Exit(1), Ending::OutOfMemory, Ending::Outside][..]);

@@ -38,11 +38,10 @@ enum Made {
     Beyond(String),
 }
 
+#[banquet_test_kit::needs("ruby")]
 #[test]
-#[ignore = "needs ruby"]
 fn templates_are_rendered_as_ruby_renders_them() {
-    let found = ruby::find(&Environment::current()).ok_or("there is no `ruby` on the PATH");
-    let program = banquet_test_kit::require_with("ruby", found);
+    let program = ruby::find(&Environment::current()).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let environment = Environment {
         directory: directory.path().into(),

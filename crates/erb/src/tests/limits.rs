@@ -2,8 +2,8 @@
 
 use super::{check, text};
 
+#[banquet_test_kit::needs("time")]
 #[test]
-#[ignore = "slow"]
 fn endless_templates_end() {
     for template in [
         "<% loop { } %>",
@@ -160,11 +160,10 @@ mod ruby {
         );
     }
 
+    #[banquet_test_kit::needs("ruby")]
     #[test]
-    #[ignore = "needs ruby"]
     fn renders_in_earnest_where_it_is_installed() {
-        let found = crate::ruby::find(&Environment::current()).ok_or("it is not on the PATH");
-        let ruby = banquet_test_kit::require_with("ruby", found);
+        let ruby = crate::ruby::find(&Environment::current()).unwrap();
         let script = format!("exec {} \"$@\"", ruby.display());
         let template = "<% require 'kitchen-sync' %><% def f(x) = x + 1 %>a: <%= f(1) %> <%= ENV['A'] %>\r\n<% puts 'hi' %>é";
         assert_eq!(

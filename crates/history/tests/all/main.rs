@@ -220,8 +220,8 @@ proptest! {
     }
 }
 
+#[banquet_test_macros::needs("time")]
 #[test]
-#[ignore = "slow"]
 fn ten_thousand_operations_of_ten_processes_are_decided() {
     let mut seed = 1_u64;
     let mut below = |most: u64| {

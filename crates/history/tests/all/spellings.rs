@@ -345,8 +345,8 @@ proptest! {
         }
     }
 
+    #[banquet_test_macros::needs("time")]
     #[test]
-    #[ignore = "slow"]
     fn any_text_gives_a_verdict(
         texts in prop::collection::vec(r##"([\[\](){}"',: \\#1é\n]|\\u|\\x|d83c|=>|b'|nil|Set\(|type:ok,){0,12}"##, 4),
         name in prop::sample::select(&["add", "write", "cas", "enqueue"][..]),

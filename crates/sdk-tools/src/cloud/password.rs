@@ -101,15 +101,9 @@ mod tests {
         for form in PEM PKCS8; do cp openssh $form; ssh-keygen -p -N '' -m $form -f $form >&2; done &&
         printf 'pa$$wörd' | openssl pkeyutl -encrypt -inkey PEM | openssl base64";
 
+    #[banquet_test_kit::needs("openssl", "ssh-keygen")]
     #[tokio::test]
-    #[ignore = "needs ssh-keygen"]
     async fn the_password_is_awaited_and_decrypted() {
-        let tools = crate::process::shell(&[], "command -v ssh-keygen && command -v openssl");
-        let found = crate::process::capture(tools)
-            .await
-            .map(drop)
-            .map_err(|it| it.message);
-        banquet_test_kit::require_with("ssh-keygen", found);
         let directory = tempfile::tempdir().unwrap();
         let mut command = crate::process::shell(&[], ENCRYPT);
         command.current_dir(&directory);

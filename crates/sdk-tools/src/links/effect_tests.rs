@@ -5,7 +5,7 @@ use std::process::Command;
 use banquet_test_kit::network_faults::{
     Faults, Host, Namespaces, check, check_waiting_packets, scenarios,
 };
-use banquet_test_kit::{require, stock_kernel};
+use banquet_test_kit::stock_kernel;
 
 use super::rules::derive_rules;
 use super::script::render_script;
@@ -22,11 +22,9 @@ fn create_network(prelude: &'static str) -> Namespaces<impl Fn(&Faults) + Sync> 
     })
 }
 
+#[banquet_test_kit::needs("nftables", "root")]
 #[test]
-#[ignore = "needs nftables, root"]
 fn nft_loses_and_filters_packets() {
-    require("root");
-    require("nftables");
     // The fallback would hide a table that nft refuses.
     let mut network = create_network("iptables() { return 1; }");
     check(&mut network, &scenarios::losses());
@@ -34,37 +32,29 @@ fn nft_loses_and_filters_packets() {
     check(&mut network, &scenarios::loopback());
 }
 
+#[banquet_test_kit::needs("iptables", "root")]
 #[test]
-#[ignore = "needs iptables, root"]
 fn iptables_loses_packets_if_nft_fails() {
-    require("root");
-    require("iptables");
     check(
         &mut create_network("nft() { return 1; }"),
         &scenarios::losses(),
     );
 }
 
+#[banquet_test_kit::needs("nftables", "netem", "root")]
 #[test]
-#[ignore = "needs nftables, netem, root"]
 fn netem_disturbs_packets() {
-    require("root");
-    require("nftables");
-    require("netem");
     check(&mut create_network(""), &scenarios::queues());
 }
 
+#[banquet_test_kit::needs("nftables", "netem", "root")]
 #[test]
-#[ignore = "needs nftables, netem, root"]
 fn netem_loses_no_waiting_packet() {
-    require("root");
-    require("nftables");
-    require("netem");
     check_waiting_packets(&mut create_network(""), Host::Member);
 }
 
+#[banquet_test_kit::needs("stock-kernel")]
 #[test]
-#[ignore = "needs stock-kernel"]
 fn stock_kernel_has_the_same_effects() {
     stock_kernel::run_tests("links::effect_tests::");
 }

@@ -247,8 +247,8 @@ mod tests {
         capture(sh(&format!("kill {pid}"))).await.unwrap();
     }
 
+    #[banquet_test_kit::needs("time")]
     #[tokio::test]
-    #[ignore = "slow"]
     async fn a_noisy_process_left_behind_holds_nothing() {
         let text = Collect::default();
         let script = "yes >&2 & echo $!";
@@ -274,10 +274,9 @@ mod tests {
     }
 
     #[cfg(target_os = "linux")]
+    #[banquet_test_kit::needs("pgrep")]
     #[tokio::test]
-    #[ignore = "needs pgrep"]
     async fn dropping_kills_the_group_and_sessions_below_it() {
-        banquet_test_kit::require("pgrep");
         let directory = tempfile::tempdir().unwrap();
         let pids = directory.path().join("pids");
         let script = format!(

@@ -109,8 +109,8 @@ fn paths_above_the_project_are_mapped() {
     );
 }
 
+#[banquet_test_kit::needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn export_has_the_commit_and_local_settings_but_no_new_code() {
     let project = Project::with_commit(&[
         ("app", "1"),
@@ -141,8 +141,8 @@ fn export_has_the_commit_and_local_settings_but_no_new_code() {
     assert!(list_exports(&project.root).is_empty());
 }
 
+#[banquet_test_kit::needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn unknown_ref_in_a_shallow_clone_says_so() {
     let origin = Project::with_commit(&[("app", "1")]);
     origin.commit("v2");
@@ -161,16 +161,16 @@ fn unknown_ref_in_a_shallow_clone_says_so() {
     );
 }
 
+#[banquet_test_kit::needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn name_of_a_directory_and_a_ref_is_refused() {
     let project = Project::with_commit(&[("v1/app", "1")]);
     assert!(project.find("v1").unwrap_err().message.contains("both"));
     assert!(project.find("v1^0").unwrap().export.is_some());
 }
 
+#[banquet_test_kit::needs("git")]
 #[test]
-#[ignore = "needs git"]
 fn submodule_is_exported_at_its_commit_or_named_as_missing() {
     let library = Project::with_commit(&[("code", "1")]);
     let project = Project::with_commit(&[(".gitignore", ".kitchen\n")]);

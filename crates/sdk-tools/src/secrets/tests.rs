@@ -323,8 +323,8 @@ mod any {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(400))]
 
+        #[banquet_test_kit::needs("time")]
         #[test]
-        #[ignore = "slow"]
         fn no_secret_comes_through(
             value in "[!-~é]{6,24}",
             how in 0_usize..10,

@@ -65,8 +65,6 @@ fn with_pipefail(command: &str) -> String {
 mod tests {
     use std::process::Command;
 
-    use banquet_test_kit::ignore_without;
-
     use super::with_pipefail;
 
     const SHELLS: [&str; 2] = ["sh", "bash"];
@@ -82,7 +80,7 @@ mod tests {
         )
     }
 
-    #[ignore_without("bash")]
+    #[banquet_test_kit::needs("bash")]
     #[test]
     fn sound_commands_give_the_same_result_as_without_pipefail() {
         for code in [
@@ -112,7 +110,7 @@ mod tests {
         }
     }
 
-    #[ignore_without("bash")]
+    #[banquet_test_kit::needs("bash")]
     #[test]
     fn other_failures_in_a_pipe_end_the_command() {
         for (code, expected) in [

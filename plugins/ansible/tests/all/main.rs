@@ -12,7 +12,7 @@ use std::time::Duration;
 use banquet_ansible::Ansible;
 use banquet_sdk::{Changes, ErrorKind, Provisioner, State};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use bench::Bench;
@@ -25,10 +25,9 @@ const FILE: &str = "
     copy: {content: x, dest: ROOT/made}
 ";
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn both_conform() {
-    require("ansible");
     for plugin in [Ansible::playbook(), Ansible::push()] {
         let bench = Bench::new()
             .file("ok.yml", FILE)
@@ -57,10 +56,9 @@ async fn both_conform() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn peers_groups_and_variables_are_known_on_both_sides() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -87,10 +85,9 @@ async fn peers_groups_and_variables_are_known_on_both_sides() {
     assert!(!left.exists(), "variables may be secrets");
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn names_stay_text_and_variables_of_the_user_are_templates() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -114,10 +111,9 @@ async fn names_stay_text_and_variables_of_the_user_are_templates() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn every_fact_of_a_member_is_in_the_variable_and_in_the_inventory() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -155,10 +151,9 @@ async fn every_fact_of_a_member_is_in_the_variable_and_in_the_inventory() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_syntax_error_is_reported_in_ansibles_words() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  tasks:\n  - copy: {a: b\n    x\n",
@@ -179,10 +174,9 @@ async fn a_syntax_error_is_reported_in_ansibles_words() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_project_that_is_a_role_and_its_requirements_are_found() {
-    require("ansible");
     let bench = Bench::new()
         .file(
             "own/tasks/main.yml",
@@ -234,10 +228,9 @@ async fn a_project_that_is_a_role_and_its_requirements_are_found() {
     );
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn groups_keep_the_users_names() {
-    require("ansible");
     let bench = Bench::new()
         .file(
             "site.yml",
@@ -259,10 +252,9 @@ async fn groups_keep_the_users_names() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_playbook_without_a_play_for_the_instance_fails() {
-    require("ansible");
     let bench = Bench::new()
         .file("site.yml", &FILE.replace("all", "web-servers"))
         .file(
@@ -290,10 +282,9 @@ async fn a_playbook_without_a_play_for_the_instance_fails() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_directory_of_roles_may_have_any_name() {
-    require("ansible");
     let bench = Bench::new()
         .file(
             "shared/page/tasks/main.yml",
@@ -310,10 +301,9 @@ async fn a_directory_of_roles_may_have_any_name() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn variables_of_the_user_replace_those_of_the_kitchen() {
-    require("ansible");
     let names = [
         "ANSIBLE_ROLES_PATH",
         "ANSIBLE_CONFIG",
@@ -347,10 +337,9 @@ async fn variables_of_the_user_replace_those_of_the_kitchen() {
     }
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_vault_is_opened_and_its_password_does_not_stay() {
-    require("ansible");
     let bench = Bench::new()
         .file("ansible-vault-password", "hush")
         .file("secret.yml", "color: crimson\n")
@@ -383,10 +372,9 @@ async fn a_vault_is_opened_and_its_password_does_not_stay() {
     );
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_second_run_that_changes_something_fails_where_it_is_asked_for() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  gather_facts: false\n  tasks: [{name: again, command: 'true'}]\n",
@@ -404,10 +392,9 @@ async fn a_second_run_that_changes_something_fails_where_it_is_asked_for() {
     bench.converge(Ansible::push(), values).await.unwrap();
 }
 
+#[needs("ansible")]
 #[tokio::test]
-#[ignore = "needs ansible"]
 async fn a_play_that_is_given_up_ends() {
-    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  gather_facts: false\n  tasks:\n  - shell: echo $$ > ROOT/pid.new; \

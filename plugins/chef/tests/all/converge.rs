@@ -4,13 +4,12 @@
 use crate::bench::{Bench, chef};
 use banquet_sdk::{Changes, ErrorKind, Provisioner, State};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::json;
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn every_kind_holds_to_the_contract() {
-    require("python3");
     let bench = Bench::new()
         .file("apply/good.rb", "directory '/tmp'\n")
         .file("apply/bad.rb", "raise 'no'\n");
@@ -42,10 +41,9 @@ async fn every_kind_holds_to_the_contract() {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn the_first_converge_says_what_it_changed() {
-    require("python3");
     let bench = Bench::new();
     let converged = bench.converge("chef_infra", json!({})).await.unwrap();
     let made = format!("file[{}/made] action create", bench.path(""));
@@ -56,10 +54,9 @@ async fn the_first_converge_says_what_it_changed() {
     assert_eq!(again.changes, Changes::Unchanged);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn what_goes_here_goes_there() {
-    require("python3");
     let bench = Bench::new()
         .file("cookbooks/old name/metadata.rb", "name 'old'\n")
         .file("cookbooks/app/spec/x_spec.rb", "")
@@ -90,10 +87,9 @@ async fn what_goes_here_goes_there() {
     );
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_project_that_is_a_cookbook_needs_no_directory_of_cookbooks() {
-    require("python3");
     let bench = Bench::new();
     std::fs::rename(
         bench.root().join("cookbooks/app/recipes"),
@@ -111,10 +107,9 @@ async fn a_project_that_is_a_cookbook_needs_no_directory_of_cookbooks() {
     );
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn an_enforced_idempotency_fails_the_second_converge_that_changes_something() {
-    require("python3");
     let bench = Bench::new();
     let twice = json!({"multiple_converge": 2, "enforce_idempotency": true});
     let converged = bench.converge("chef_infra", twice.clone()).await.unwrap();
@@ -181,10 +176,9 @@ async fn what_the_configuration_names_must_be_there() {
     );
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_directory_of_data_that_is_not_there_is_reported() {
-    require("python3");
     let bench = Bench::new();
     let values = json!({"data_bags_path": "no/bags", "roles_path": null, "client_rb": null});
     bench.converge("chef_infra", values).await.unwrap();
@@ -204,10 +198,9 @@ fn chefs_exit_codes_for_a_reboot_ask_for_another_converge() {
     assert_eq!(codes(json!({"retry_on_exit_code": []})), [0_i32; 0]);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn members_that_converge_at_once_find_each_other_whole() {
-    require("python3");
     let bench = Bench::new().file(
         "cookbooks/app/recipes/find.rb",
         "other = search(:node, 'recipe:app').first\nraise 'alone' if other.nil?\n\

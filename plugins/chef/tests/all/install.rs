@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::bench::{Bench, stand_in};
 use banquet_sdk::Result;
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -92,10 +92,9 @@ async fn converge(bench: &Bench, name: &str, more: Value) -> Result<()> {
     bench.converge(name, values).await.map(drop)
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_script_installs_once_or_always_or_a_version() {
-    require("python3");
     let bench = Bench::new();
     let server = Server::with(&[("/install.sh", script(&bench))]).await;
     let url = format!("{}/install.sh", server.url);
@@ -165,10 +164,9 @@ async fn a_script_that_is_not_there_is_named() {
     assert!(!bench.said().contains("private"), "a licence is a secret");
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_package_must_have_its_checksum() {
-    require("python3");
     let bench = Bench::new();
     let server = Server::with(&[
         ("/chef-18.sh", script(&bench)),
@@ -206,10 +204,9 @@ async fn an_installation_that_fails_is_reported_with_its_last_words() {
     assert!(error.message.contains("no space left"), "{}", error.message);
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn a_package_without_a_file_name_is_known_by_the_answer_or_its_content() {
-    require("python3");
     for (path, first_line) in [("/download", ""), ("/latest", "#!/bin/sh\n")] {
         let bench = Bench::new();
         let server = Server::with(&[(path, format!("{first_line}{}", script(&bench)))]).await;

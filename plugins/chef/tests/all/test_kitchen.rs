@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use banquet_sdk::{Provisioner, State};
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use crate::bench::{Bench, chef, stand_in};
@@ -19,10 +19,9 @@ fn copy_client(bench: &Bench, path: &str) {
     std::fs::copy(stand_in(), bench.root().join(path)).unwrap();
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn an_empty_data_bag_exists_until_it_is_removed() {
-    require("python3");
     let bench = Bench::new().file(RECIPE, "data_bag('empty')\n");
     let bag = bench.root().join("data_bags/empty");
     std::fs::create_dir_all(&bag).unwrap();
@@ -34,10 +33,9 @@ async fn an_empty_data_bag_exists_until_it_is_removed() {
     assert!(bench.said().contains("404"), "{}", bench.said());
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn only_dokken_forgets_a_removed_attribute() {
-    require("python3");
     let recipe = "file \"#{node['dir']}/flag\" do\n  content \"#{node['flag']}\"\nend\n";
     for (name, more, expected) in [
         ("dokken", json!({}), ""),
@@ -52,10 +50,9 @@ async fn only_dokken_forgets_a_removed_attribute() {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn dokken_uses_the_log_level() {
-    require("python3");
     let bench = Bench::new().file(RECIPE, "Chef::Log.info('mark')\n");
     bench.converge("dokken", json!({})).await.unwrap();
     assert!(!bench.said().contains("INFO: mark"));
@@ -64,10 +61,9 @@ async fn dokken_uses_the_log_level() {
     assert!(bench.said().contains("INFO: mark"));
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn the_keys_and_the_gem_of_kitchen_cinc_select_cinc() {
-    require("python3");
     let bench = Bench::new();
     copy_client(&bench, "cinc/bin/cinc-client");
     std::fs::remove_dir_all(bench.root().join("opt")).unwrap();
@@ -83,10 +79,9 @@ async fn the_keys_and_the_gem_of_kitchen_cinc_select_cinc() {
     bench.converge("chef_infra", values).await.unwrap();
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn the_client_can_be_a_pattern_or_a_command() {
-    require("python3");
     let bench = Bench::new();
     copy_client(&bench, "h b/19.10.0/20260202000000/bin/chef-client");
     let older = "h b/19.9.0/20260101000000/bin/chef-client";
@@ -101,10 +96,9 @@ async fn the_client_can_be_a_pattern_or_a_command() {
     }
 }
 
+#[needs("python3")]
 #[tokio::test]
-#[ignore = "needs python3"]
 async fn nodes_lets_a_later_instance_find_an_earlier_one() {
-    require("python3");
     let find = "db = search(:node, 'role:store').first\nraise 'alone' if db.nil?\n\
                 file \"#{node['dir']}/db\" do\n  content \"#{db['ipaddress']}\"\nend\n";
     let bench = Bench::new()

@@ -2,6 +2,7 @@
 
 use banquet_docker::{Docker, DockerTransport};
 use banquet_sdk_testing::{self as conformance, Subject};
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support;
@@ -12,16 +13,14 @@ fn subject() -> Subject {
         .listen(7000, "exec nc -ll -p 7000 -e cat")
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn driver_conforms() {
-    support::require_docker().await;
     conformance::driver(&subject()).await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn transport_conforms() {
-    support::require_docker().await;
     conformance::connection(&subject()).await;
 }

@@ -4,15 +4,9 @@ use std::time::{Duration, Instant};
 
 use crate::support::{self, Machine, Project};
 use banquet_sdk::{Driver, Error, ErrorKind, Exec, ExitStatus, Power, State, Status};
+use banquet_test_kit::needs;
 use bollard::query_parameters::{ListNetworksOptionsBuilder, RemoveContainerOptionsBuilder};
 use serde_json::json;
-
-macro_rules! project {
-    () => {{
-        support::require_docker().await;
-        Project::new()
-    }};
-}
 
 /// The networks of a project, as the engine lists them.
 async fn networks(project: &Project) -> usize {
@@ -36,48 +30,10 @@ async fn create_all(machines: &mut [Machine<'_>]) {
         .unwrap();
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
-async fn members_of_a_cluster_resolve_each_others_names_on_one_network() {
-    let project = project!();
-    let mut members = [
-        project.member(Some("web"), "db", json!({"hostname": "db.local"})),
-        project.member(Some("web"), "web1", json!({"hostname_aliases": "www"})),
-        project.member(Some("web"), "web2", json!({})),
-    ];
-    create_all(&mut members).await;
-    assert_eq!(networks(&project).await, 1);
-    for (from, to) in [(1, 0), (0, 1), (2, 1)] {
-        let address = members[to].state.str("address").unwrap();
-        let suite = &members[to].cx.identity.suite;
-        let instance = &members[to].cx.identity.instance;
-        for name in [suite, instance] {
-            let resolved = members[from]
-                .says(&format!("ping -c1 -W5 {name} | head -1"))
-                .await;
-            assert!(
-                resolved.contains(address),
-                "{name}: {resolved}, not {address}"
-            );
-        }
-    }
-    for name in ["db.local", "www"] {
-        members[2].says(&format!("ping -c1 -W5 {name}")).await;
-    }
-    assert_eq!(members[0].says("hostname").await, "db.local");
-    assert_eq!(members[1].says("hostname").await, "web1-busybox");
-    for member in &mut members {
-        member.destroy().await;
-    }
-    members[0].dissolve().await;
-    members[0].dissolve().await;
-    assert_eq!(networks(&project).await, 0);
-}
-
-#[tokio::test]
-#[ignore = "needs docker"]
 async fn options_for_dockers_command_line_hold() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine(
         "web",
         json!({"run_options": {
@@ -106,10 +62,10 @@ async fn options_for_dockers_command_line_hold() {
 }
 
 /// The recipe of the README: what is uploaded at once is still there, and the bus answers.
+#[needs("docker-systemd")]
 #[tokio::test]
-#[ignore = "needs docker-systemd"]
 async fn systemd_is_up_when_its_machine_is_made() {
-    let image = support::debian("systemd").await;
+    let image = "banquet/debian-systemd:1";
     let project = Project::new();
     // With cgroup v2, the capability alone does not let systemd write to its cgroup.
     let is_v2 =
@@ -141,10 +97,10 @@ async fn systemd_is_up_when_its_machine_is_made() {
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_container_that_others_killed_or_removed_is_back_with_the_command_that_is_reported() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({}));
     machine.create().await.unwrap();
     let (engine, id) = (support::engine().await, machine.container());
@@ -166,10 +122,10 @@ async fn a_container_that_others_killed_or_removed_is_back_with_the_command_that
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_later_member_joins_the_network_that_is_there() {
-    let project = project!();
+    let project = Project::new();
     let mut first = [project.member(Some("web"), "db", json!({}))];
     create_all(&mut first).await;
     let mut later_run = Project::new();
@@ -184,10 +140,10 @@ async fn a_later_member_joins_the_network_that_is_there() {
     assert_eq!(networks(&project).await, 0);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_container_of_a_lost_state_is_adopted_in_its_run() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({}));
     machine.create().await.unwrap();
     let id = machine.container();
@@ -198,30 +154,10 @@ async fn a_container_of_a_lost_state_is_adopted_in_its_run() {
     assert_eq!(machine.status().await, Status::Absent);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
-async fn a_name_in_use_by_another_is_an_error_and_the_other_stays() {
-    let project = project!();
-    let other = Project::new();
-    let mut theirs = other.machine(
-        "web",
-        json!({"instance_name": format!("bq-{}", other.name)}),
-    );
-    theirs.create().await.unwrap();
-    let name = json!({"instance_name": format!("bq-{}", other.name)});
-    let mut ours = project.machine("web", name);
-    let error = ours.create().await.unwrap_err();
-    assert!(error.message.contains("already in use"), "{error}");
-    assert_eq!(error.key.as_deref(), Some("/instance_name"));
-    ours.destroy().await;
-    assert_eq!(theirs.status().await, Status::Running);
-    theirs.destroy().await;
-}
-
-#[tokio::test]
-#[ignore = "needs docker"]
 async fn a_missing_image_says_how_to_get_one() {
-    let project = project!();
+    let project = Project::new();
     let image = format!("localhost:1/missing-{}:1", project.name);
     let mut machine = project.machine("web", json!({"image": image, "pull": "never"}));
     let error = machine.create().await.unwrap_err();
@@ -245,10 +181,10 @@ async fn a_missing_image_says_how_to_get_one() {
     );
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn the_sections_settings_reach_the_container() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine(
         "web",
         json!({
@@ -277,10 +213,10 @@ async fn the_sections_settings_reach_the_container() {
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn files_reach_directories_in_memory() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({"tmpfs": "/fast"}));
     machine.create().await.unwrap();
     let file = project.root.path().join("note");
@@ -297,33 +233,10 @@ async fn files_reach_directories_in_memory() {
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
-async fn files_reach_images_without_tar() {
-    let project = project!();
-    let mut machine = project.machine(
-        "web",
-        json!({"provision_command": "rm /bin/tar", "remove_images": true}),
-    );
-    machine.create().await.unwrap();
-    let file = project.root.path().join("note");
-    std::fs::write(&file, "kept").unwrap();
-    let connection = machine.connect().await;
-    connection.upload(&[&file], "/var/deep").await.unwrap();
-    assert_eq!(machine.says("cat /var/deep/note").await, "kept");
-    let back = project.root.path().join("back");
-    connection.download(&["/var/deep"], &back).await.unwrap();
-    assert_eq!(
-        std::fs::read_to_string(back.join("deep/note")).unwrap(),
-        "kept"
-    );
-    machine.destroy().await;
-}
-
-#[tokio::test]
-#[ignore = "needs docker"]
 async fn commands_run_as_the_user_and_in_the_directory_that_the_transport_names() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({}));
     machine.create().await.unwrap();
     let section = json!({"username": "guest", "working_dir": "/etc", "env_variables": ["A=1"]});
@@ -341,10 +254,10 @@ async fn commands_run_as_the_user_and_in_the_directory_that_the_transport_names(
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_dropped_command_takes_what_it_started_but_spares_daemons() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({}));
     machine.create().await.unwrap();
     let connection = machine.connect().await;
@@ -368,36 +281,10 @@ async fn a_dropped_command_takes_what_it_started_but_spares_daemons() {
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
-async fn a_started_container_is_reached_at_its_new_address() {
-    let project = project!();
-    let mut machine = project.machine("web", json!({}));
-    machine.create().await.unwrap();
-    machine.power(Power::Stop).await;
-    machine.power(Power::Stop).await;
-    // Somebody else takes the address meanwhile.
-    let mut other = project.machine("other", json!({}));
-    other.create().await.unwrap();
-    machine.power(Power::Start).await;
-    let address = machine.says("hostname -i").await;
-    assert_eq!(machine.state.str("address"), Some(address.as_str()));
-    let connection = machine.connect().await;
-    machine
-        .says("nc -ll -p 7001 -e echo >/dev/null 2>&1 &")
-        .await;
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while let Err(error) = connection.dial(7001).await {
-        assert!(Instant::now() < deadline, "{error}");
-    }
-    machine.destroy().await;
-    other.destroy().await;
-}
-
-#[tokio::test]
-#[ignore = "needs docker"]
 async fn a_container_that_ends_at_once_is_reported_with_its_last_words() {
-    let project = project!();
+    let project = Project::new();
     let command = "sh -c 'echo no such luck; exit 3'";
     let mut machine = project.machine("web", json!({"run_command": command}));
     machine.create().await.unwrap();
@@ -416,10 +303,10 @@ async fn a_container_that_ends_at_once_is_reported_with_its_last_words() {
     machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_container_is_saved_as_an_image() {
-    let project = project!();
+    let project = Project::new();
     let mut machine = project.machine("web", json!({}));
     machine.create().await.unwrap();
     machine.says("echo saved > /mark").await;
@@ -457,4 +344,115 @@ async fn an_engine_that_is_not_there_is_named() {
     assert!(error.message.contains(&socket), "{error}");
     let findings = project.driver.doctor(&machine.cx).await.unwrap();
     assert!(findings[0].advice.contains("Start it"), "{findings:?}");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[tokio::test]
+    async fn a_name_in_use_by_another_is_an_error_and_the_other_stays() {
+        let project = Project::new();
+        let other = Project::new();
+        let mut theirs = other.machine(
+            "web",
+            json!({"instance_name": format!("bq-{}", other.name)}),
+        );
+        theirs.create().await.unwrap();
+        let name = json!({"instance_name": format!("bq-{}", other.name)});
+        let mut ours = project.machine("web", name);
+        let error = ours.create().await.unwrap_err();
+        assert!(error.message.contains("already in use"), "{error}");
+        assert_eq!(error.key.as_deref(), Some("/instance_name"));
+        ours.destroy().await;
+        assert_eq!(theirs.status().await, Status::Running);
+        theirs.destroy().await;
+    }
+
+    #[needs("docker")]
+    #[tokio::test]
+    async fn a_started_container_is_reached_at_its_new_address() {
+        let project = Project::new();
+        let mut machine = project.machine("web", json!({}));
+        machine.create().await.unwrap();
+        machine.power(Power::Stop).await;
+        machine.power(Power::Stop).await;
+        // Somebody else takes the address meanwhile.
+        let mut other = project.machine("other", json!({}));
+        other.create().await.unwrap();
+        machine.power(Power::Start).await;
+        let address = machine.says("hostname -i").await;
+        assert_eq!(machine.state.str("address"), Some(address.as_str()));
+        let connection = machine.connect().await;
+        machine
+            .says("nc -ll -p 7001 -e echo >/dev/null 2>&1 &")
+            .await;
+        let deadline = Instant::now() + Duration::from_secs(20);
+        while let Err(error) = connection.dial(7001).await {
+            assert!(Instant::now() < deadline, "{error}");
+        }
+        machine.destroy().await;
+        other.destroy().await;
+    }
+
+    #[needs("docker")]
+    #[tokio::test]
+    async fn files_reach_images_without_tar() {
+        let project = Project::new();
+        let mut machine = project.machine(
+            "web",
+            json!({"provision_command": "rm /bin/tar", "remove_images": true}),
+        );
+        machine.create().await.unwrap();
+        let file = project.root.path().join("note");
+        std::fs::write(&file, "kept").unwrap();
+        let connection = machine.connect().await;
+        connection.upload(&[&file], "/var/deep").await.unwrap();
+        assert_eq!(machine.says("cat /var/deep/note").await, "kept");
+        let back = project.root.path().join("back");
+        connection.download(&["/var/deep"], &back).await.unwrap();
+        assert_eq!(
+            std::fs::read_to_string(back.join("deep/note")).unwrap(),
+            "kept"
+        );
+        machine.destroy().await;
+    }
+
+    #[needs("docker")]
+    #[tokio::test]
+    async fn members_of_a_cluster_resolve_each_others_names_on_one_network() {
+        let project = Project::new();
+        let mut members = [
+            project.member(Some("web"), "db", json!({"hostname": "db.local"})),
+            project.member(Some("web"), "web1", json!({"hostname_aliases": "www"})),
+            project.member(Some("web"), "web2", json!({})),
+        ];
+        create_all(&mut members).await;
+        assert_eq!(networks(&project).await, 1);
+        for (from, to) in [(1, 0), (0, 1), (2, 1)] {
+            let address = members[to].state.str("address").unwrap();
+            let suite = &members[to].cx.identity.suite;
+            let instance = &members[to].cx.identity.instance;
+            for name in [suite, instance] {
+                let resolved = members[from]
+                    .says(&format!("ping -c1 -W5 {name} | head -1"))
+                    .await;
+                assert!(
+                    resolved.contains(address),
+                    "{name}: {resolved}, not {address}"
+                );
+            }
+        }
+        for name in ["db.local", "www"] {
+            members[2].says(&format!("ping -c1 -W5 {name}")).await;
+        }
+        assert_eq!(members[0].says("hostname").await, "db.local");
+        assert_eq!(members[1].says("hostname").await, "web1-busybox");
+        for member in &mut members {
+            member.destroy().await;
+        }
+        members[0].dissolve().await;
+        members[0].dissolve().await;
+        assert_eq!(networks(&project).await, 0);
+    }
 }

@@ -6,21 +6,19 @@ use std::time::{Duration, Instant};
 use crate::support::{self, Machine, Project};
 use banquet_docker::Docker;
 use banquet_sdk::{Context, Driver, Line, Orphan, Output, State, async_trait};
+use banquet_test_kit::needs;
 use bollard::models::ContainerConfig;
 use bollard::query_parameters::{CommitContainerOptions, RemoveImageOptions};
 use serde_json::{Value, json};
 
-macro_rules! project {
-    ($dockerfile:expr) => {{
-        support::require_docker().await;
-        let project = Project::new();
-        write(
-            &project,
-            "Dockerfile",
-            &$dockerfile.replace("BASE", support::IMAGE),
-        );
-        project
-    }};
+fn with_dockerfile(text: &str) -> Project {
+    let project = Project::new();
+    write(
+        &project,
+        "Dockerfile",
+        &text.replace("BASE", support::IMAGE),
+    );
+    project
 }
 
 fn write(project: &Project, name: &str, text: &str) {
@@ -72,11 +70,12 @@ async fn create_all(machines: &mut [Machine<'_>]) {
     assert!(created.iter().all(Result::is_ok), "{created:?}");
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn an_image_is_built_once_for_many_and_removed_on_demand() {
-    let project =
-        project!("FROM BASE\nARG WHO\nCOPY greeting /greeting\nRUN echo \"$WHO\" >> /greeting\n");
+    let project = with_dockerfile(
+        "FROM BASE\nARG WHO\nCOPY greeting /greeting\nRUN echo \"$WHO\" >> /greeting\n",
+    );
     write(&project, "greeting", "hello\n");
     let section = json!({
         "dockerfile": "Dockerfile", "build_args": {"WHO": "world"}, "provision_command": "touch /provisioned",
@@ -110,10 +109,10 @@ async fn an_image_is_built_once_for_many_and_removed_on_demand() {
     assert_eq!(id_of(&built).await, None);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn two_kitchens_at_once_build_one_image() {
-    let project = project!(RANDOM);
+    let project = with_dockerfile(RANDOM);
     let mut one = project.machine("a", dockerfile());
     let mut two = project.machine("b", dockerfile());
     // Another process knows nothing of what this one has built.
@@ -130,10 +129,10 @@ async fn two_kitchens_at_once_build_one_image() {
     clear(&one).await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn an_image_that_was_removed_meanwhile_is_built_again() {
-    let project = project!(RANDOM);
+    let project = with_dockerfile(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
     let mut machine = project.machine("a", section);
     machine.create().await.unwrap();
@@ -143,10 +142,10 @@ async fn an_image_that_was_removed_meanwhile_is_built_again() {
     assert_eq!(images(&machine).await, []);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn what_is_not_copied_makes_no_other_image() {
-    let project = project!(COPIES);
+    let project = with_dockerfile(COPIES);
     write(&project, "greeting", "hello");
     write(&project, "kitchen.yml", "one");
     let mut machine = project.machine("a", dockerfile());
@@ -164,10 +163,10 @@ async fn what_is_not_copied_makes_no_other_image() {
     clear(&later).await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_superseded_image_is_found_once_nothing_uses_it() {
-    let project = project!(COPIES);
+    let project = with_dockerfile(COPIES);
     write(&project, "greeting", "hello");
     let mut machine = project.machine("a", dockerfile());
     machine.create().await.unwrap();
@@ -209,10 +208,10 @@ async fn a_superseded_image_is_found_once_nothing_uses_it() {
     assert_eq!(images(&machine).await, []);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn an_image_goes_as_it_was_asked_for_when_it_was_built() {
-    let project = project!(RANDOM);
+    let project = with_dockerfile(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
     let mut machine = project.machine("a", section);
     machine.create().await.unwrap();
@@ -236,10 +235,10 @@ impl Output for Watch {
     }
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn what_a_killed_build_leaves_behind_is_found_and_removed() {
-    let project = project!("FROM BASE\nRUN touch /made\nRUN echo under''way; sleep 3600\n");
+    let project = with_dockerfile("FROM BASE\nRUN touch /made\nRUN echo under''way; sleep 3600\n");
     let mut machine = project.machine("a", dockerfile());
     let watch = Arc::new(Watch {
         text: "underway",
@@ -282,10 +281,10 @@ impl Output for Remover {
     }
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn an_image_that_goes_while_a_container_is_to_be_made_is_built_again() {
-    let project = project!(RANDOM);
+    let project = with_dockerfile(RANDOM);
     let mut machine = project.machine("a", dockerfile());
     machine.cx.output = Arc::new(Remover {
         driver: project.driver.clone(),
@@ -297,11 +296,11 @@ async fn an_image_that_goes_while_a_container_is_to_be_made_is_built_again() {
     clear(&machine).await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn the_stages_of_an_image_go_with_it() {
-    let project = project!(
-        "FROM BASE AS made\nRUN cat /proc/sys/kernel/random/uuid > /id\nFROM BASE\nCOPY --from=made /id /id\n"
+    let project = with_dockerfile(
+        "FROM BASE AS made\nRUN cat /proc/sys/kernel/random/uuid > /id\nFROM BASE\nCOPY --from=made /id /id\n",
     );
     let mut machine = project.machine("a", dockerfile());
     machine.create().await.unwrap();
@@ -319,10 +318,10 @@ async fn the_stages_of_an_image_go_with_it() {
     assert_eq!(images(&machine).await, []);
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn what_others_make_from_an_image_is_theirs() {
-    let project = project!(RANDOM);
+    let project = with_dockerfile(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
     let mut machine = project.machine("a", section);
     machine.create().await.unwrap();

@@ -6,10 +6,10 @@ use banquet_docker::Docker;
 use banquet_sdk::monitor::{Effort, Ending, Endpoint, Protocol, Reading};
 use banquet_sdk::{Power, Status};
 use banquet_test_kit::monitoring::{Monitored, Scenarios, list_flows};
-use banquet_test_kit::{check_command, require};
+use banquet_test_kit::{check_command, needs};
 use serde_json::{Value, json};
 
-use crate::support::{Project, engine, require_docker};
+use crate::support::{Project, engine};
 
 /// A main process that runs what is written to the pipe `/order`.
 const OBEDIENT: &str = "sh -c 'trap : HUP; mkfifo /order; eval \"$(cat /order)\"'";
@@ -36,10 +36,9 @@ async fn read_until(member: &mut Monitored<'_, Docker>, is_done: fn(&Reading) ->
     }
 }
 
+#[needs("docker-debian")]
 #[tokio::test]
-#[ignore = "needs docker-debian"]
 async fn packets_and_listeners_are_measured() {
-    require("docker-debian");
     let project = Project::new();
     let create = |suite| {
         let section = json!({"image": "banquet/debian:1"});
@@ -59,10 +58,9 @@ async fn packets_and_listeners_are_measured() {
 }
 
 #[cfg(target_os = "linux")]
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn low_effort_finds_listeners_without_a_helper() {
-    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({})).await;
     member.machine.says("httpd -p 127.0.0.1:8080").await;
@@ -78,11 +76,9 @@ async fn low_effort_finds_listeners_without_a_helper() {
 /// Set for the tests that `measuring_needs_neither_root_nor_a_route` repeats.
 const CONFINED: &str = "BANQUET_TEST_CONFINED";
 
+#[needs("docker-debian", "sandbox")]
 #[test]
-#[ignore = "needs docker-debian, sandbox"]
 fn measuring_needs_neither_root_nor_a_route() {
-    require("docker-debian");
-    require("sandbox");
     let output = std::process::Command::new("unshare")
         .args(["--map-root-user", "--net"])
         .arg(std::env::current_exe().unwrap())
@@ -95,10 +91,9 @@ fn measuring_needs_neither_root_nor_a_route() {
     assert!(printed.contains("ok. 2 passed"), "{printed}");
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_crash_differs_from_a_kill_and_a_removal() {
-    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({"run_command": OBEDIENT, "memory": "16m"})).await;
     let id = member.machine.container();
@@ -132,10 +127,9 @@ async fn a_crash_differs_from_a_kill_and_a_removal() {
     member.machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn a_restart_policy_does_not_hide_the_exit_code() {
-    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({"run_command": OBEDIENT})).await;
     let id = member.machine.container();
@@ -151,10 +145,9 @@ async fn a_restart_policy_does_not_hide_the_exit_code() {
     member.machine.destroy().await;
 }
 
+#[needs("docker")]
 #[tokio::test]
-#[ignore = "needs docker"]
 async fn the_network_of_another_container_is_left_alone() {
-    require_docker().await;
     let project = Project::new();
     let mut owner = create(&project, json!({})).await.machine;
     let section = json!({"network_mode": format!("container:{}", owner.container())});

@@ -1,12 +1,13 @@
 //! What members share: one security group, one key pair.
 
 use banquet_sdk::Driver;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{Project, cloud};
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn members_share_a_group_that_lets_them_talk_until_the_last_one_went() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -62,8 +63,8 @@ async fn members_share_a_group_that_lets_them_talk_until_the_last_one_went() {
     assert!(std::fs::read_dir(keys).unwrap().next().is_none());
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_member_that_is_made_in_a_later_run_joins_the_others_group() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -79,8 +80,8 @@ async fn a_member_that_is_made_in_a_later_run_joins_the_others_group() {
     assert_eq!(project.left(&db).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn groups_and_keys_of_the_users_own_are_used_and_stay() {
     let cloud = cloud();
     let project = Project::new(cloud);

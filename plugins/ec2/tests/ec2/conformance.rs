@@ -2,12 +2,13 @@
 
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use crate::support::{DEBIAN, cloud, driver, over_ssh};
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn the_driver_holds_to_the_contract() {
     let cloud = cloud();
     let subject = Subject::new(driver(), Ssh::default())

@@ -2,12 +2,13 @@
 //! every start, so all other tests cover those.
 
 use banquet_sdk::ErrorKind;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{Project, cloud};
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_launch_waits_for_the_temporary_group_and_key_pair() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -18,8 +19,8 @@ async fn a_launch_waits_for_the_temporary_group_and_key_pair() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_temporary_group_that_never_appears_is_not_blamed_on_the_configuration() {
     let cloud = cloud();
     let project = Project::new(cloud);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::State;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{Machine, Project, cloud};
@@ -26,8 +27,8 @@ async fn cut_off(web: &mut Machine<'_>) -> String {
     id
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn destroy_finds_the_machine_that_nobody_heard_of() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -39,8 +40,8 @@ async fn destroy_finds_the_machine_that_nobody_heard_of() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn destroy_waits_for_a_machine_that_cannot_be_removed_yet() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -50,8 +51,8 @@ async fn destroy_waits_for_a_machine_that_cannot_be_removed_yet() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn so_it_does_without_the_state() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -62,8 +63,8 @@ async fn so_it_does_without_the_state() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn create_takes_it_and_makes_no_second_one() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -77,8 +78,8 @@ async fn create_takes_it_and_makes_no_second_one() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_machine_without_our_tags_is_never_touched() {
     let cloud = cloud();
     let project = Project::new(cloud);

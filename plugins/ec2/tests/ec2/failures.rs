@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Driver, Error, ErrorKind, Identity, State};
 use banquet_sdk_testing::settings;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -70,8 +71,8 @@ async fn refused(machine: &mut Machine<'_>) -> Error {
     error
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn each_refusal_says_what_why_and_what_to_do() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -166,8 +167,8 @@ async fn each_refusal_says_what_why_and_what_to_do() {
     }
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_platform_that_nobody_knows_needs_an_image() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -178,8 +179,8 @@ async fn a_platform_that_nobody_knows_needs_an_image() {
     assert!(error.message.contains("solaris-11"), "{error}");
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn too_many_requests_are_made_again_later_and_at_last_given_up() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -192,8 +193,8 @@ async fn too_many_requests_are_made_again_later_and_at_last_given_up() {
     assert!(error.hints.concat().contains("retry_limit"));
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_machine_that_dies_while_it_starts_reports_why() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -213,8 +214,8 @@ async fn a_machine_that_dies_while_it_starts_reports_why() {
     assert_eq!(project.left(&web).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test]
-#[ignore = "needs moto"]
 async fn nobody_at_the_other_end() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -234,8 +235,8 @@ async fn nobody_at_the_other_end() {
     assert_eq!(findings.len(), 1, "{findings:?}");
 }
 
+#[needs("moto")]
 #[tokio::test]
-#[ignore = "needs moto"]
 async fn all_is_well() {
     let cloud = cloud();
     let project = Project::new(cloud);

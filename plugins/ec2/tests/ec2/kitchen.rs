@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use aws_sdk_ec2::types::{Filter, Instance};
 use banquet_sdk_testing::unique;
+use banquet_test_kit::needs;
 
 use crate::support::{Cloud, cloud};
 
@@ -37,7 +38,7 @@ fn kitchen(more: &str) -> Kitchen {
             Err(format!("another kitchen is on the PATH: {text}"))
         }
     });
-    banquet_test_kit::require_with("kitchen", found);
+    found.expect("run `cargo build` first");
     let root = tempfile::tempdir().unwrap();
     let fixtures = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../fixtures");
     for name in ["ec2-cluster", "ssh-cluster"] {
@@ -137,8 +138,8 @@ impl Kitchen {
     }
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs kitchen, moto"]
 async fn a_cluster_is_created_converged_rebooted_verified_and_destroyed() {
     let kitchen = kitchen("");
     let result = kitchen.run("test --gate");
@@ -152,8 +153,8 @@ async fn a_cluster_is_created_converged_rebooted_verified_and_destroyed() {
     assert!(!doctor.contains("credentials"), "{doctor}");
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs kitchen, moto"]
 async fn destroy_finds_what_a_killed_kitchen_never_heard_of() {
     let kitchen = kitchen("  instance_type: never.answers");
     let project = kitchen.killed_in_create().await;
@@ -162,8 +163,8 @@ async fn destroy_finds_what_a_killed_kitchen_never_heard_of() {
     assert_eq!(kitchen.groups(&project).await, 0);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs kitchen, moto"]
 async fn gc_finds_what_is_left_where_all_else_is_lost() {
     let kitchen = kitchen("  instance_type: never.answers");
     let project = kitchen.killed_in_create().await;
@@ -181,8 +182,8 @@ async fn gc_finds_what_is_left_where_all_else_is_lost() {
     assert_eq!(kitchen.groups(&project).await, 0);
 }
 
+#[needs("moto")]
 #[tokio::test]
-#[ignore = "needs kitchen, moto"]
 async fn a_snapshot_is_an_image_that_outlives_its_machines() {
     let kitchen = kitchen("");
     for arguments in [

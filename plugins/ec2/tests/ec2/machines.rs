@@ -1,12 +1,13 @@
 //! What becomes of a section: image, user, market, place, user data.
 
 use banquet_sdk::{Driver, Power, Status};
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{DEBIAN, Project, cloud};
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -34,8 +35,8 @@ async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in(
     assert!(!web.cx.work_dir().exists() || no_files(&web.cx.work_dir()));
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn current_images_of_fedora_and_freebsd_are_found() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -59,8 +60,8 @@ fn no_files(directory: &std::path::Path) -> bool {
     std::fs::read_dir(directory).unwrap().next().is_none()
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn the_transports_own_user_stays_and_user_data_runs() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -94,8 +95,8 @@ async fn the_transports_own_user_stays_and_user_data_runs() {
     web.destroy().await;
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_spot_machine_is_one_and_there_is_a_way_out_where_there_is_none() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -127,8 +128,8 @@ async fn a_spot_machine_is_one_and_there_is_a_way_out_where_there_is_none() {
     assert_eq!(project.left(&spot).await, [""; 0]);
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_full_subnet_is_passed_over() {
     let cloud = cloud();
     let project = Project::new(cloud);
@@ -146,8 +147,8 @@ async fn a_full_subnet_is_passed_over() {
     tokio::join!(one.destroy(), two.destroy());
 }
 
+#[needs("moto")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs moto"]
 async fn a_machine_that_was_switched_off_is_switched_on_by_create() {
     let cloud = cloud();
     let project = Project::new(cloud);

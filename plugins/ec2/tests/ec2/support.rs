@@ -32,7 +32,7 @@ pub struct Cloud {
 pub fn cloud() -> &'static Cloud {
     static CLOUD: OnceLock<Result<Cloud, String>> = OnceLock::new();
     let found = CLOUD.get_or_init(Cloud::start);
-    banquet_test_kit::require_with("moto", found.as_ref())
+    found.as_ref().unwrap()
 }
 
 impl Cloud {

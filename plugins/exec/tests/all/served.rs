@@ -11,6 +11,7 @@ use banquet_sdk::{Context, Identity, Section};
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_sdk_wire::message::{self, PluginKind};
 use banquet_sdk_wire::{Plugin, Processes};
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use crate::support;
@@ -40,8 +41,8 @@ async fn driver_conforms() {
     conformance::driver(&subject()).await;
 }
 
+#[needs("time")]
 #[tokio::test]
-#[ignore = "slow"]
 async fn transport_conforms() {
     support::transport_conforms(subject()).await;
 }

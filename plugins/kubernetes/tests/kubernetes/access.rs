@@ -1,11 +1,12 @@
 //! Kubeconfigs, credentials, and a kitchen inside the cluster.
 
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{Project, block, kitchen, shared, until};
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_missing_or_wrong_kubeconfig_is_explained() {
     let kubernetes = shared();
     let mut project = Project::new(kubernetes);
@@ -36,8 +37,8 @@ fn a_missing_or_wrong_kubeconfig_is_explained() {
     }
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_credential_plugin_logs_in() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("kubeconfig: cloud");
@@ -58,8 +59,8 @@ fn a_credential_plugin_logs_in() {
     project.sh("kitchen test");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn destroy_goes_where_create_went() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
@@ -72,8 +73,8 @@ fn destroy_goes_where_create_went() {
     assert_eq!(project.objects(), "");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn login_opens_a_terminal() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
@@ -84,8 +85,8 @@ fn login_opens_a_terminal() {
     project.sh("kitchen destroy");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_server_that_answers_429_is_asked_again() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("kubeconfig: limited, answer_timeout: 4");
@@ -126,8 +127,8 @@ fn a_server_that_answers_429_is_asked_again() {
     running.ends(0, &[]);
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_job_of_the_page_gates_a_release() {
     let kubernetes = shared();
     let project = Project::new(kubernetes)

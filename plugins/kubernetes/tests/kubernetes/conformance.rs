@@ -2,6 +2,7 @@
 
 use banquet_kubernetes::Kubernetes;
 use banquet_sdk_testing::Subject;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::support::{BUSYBOX, Project, shared};
@@ -13,16 +14,16 @@ fn subject(project: &Project) -> Subject {
     Subject::new(driver.clone(), driver.transport()).driver_settings(settings)
 }
 
+#[needs("kubernetes")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs kubernetes, kitchen"]
 async fn the_driver_holds_to_the_contract() {
     let kubernetes = shared();
     let project = Project::new(kubernetes);
     banquet_sdk_testing::driver(&subject(&project)).await;
 }
 
+#[needs("kubernetes")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs kubernetes, kitchen"]
 async fn the_transport_holds_to_the_contract() {
     let kubernetes = shared();
     let project = Project::new(kubernetes);

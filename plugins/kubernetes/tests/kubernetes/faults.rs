@@ -1,11 +1,13 @@
 //! What faults do to pods.
 
+use banquet_test_kit::needs;
+
 use crate::support::{Project, block, repository, shared};
 
 const DEBIAN: &str = "image: 'banquet/debian-pod:1'";
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_fixture_passes_across_two_nodes() {
     let kubernetes = shared();
     let project = Project::new(kubernetes);
@@ -21,8 +23,8 @@ fn the_fixture_passes_across_two_nodes() {
     assert_eq!(project.objects(), "");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_example_of_the_page_passes() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with(&format!("{DEBIAN}, namespace: null"));
@@ -36,8 +38,8 @@ fn the_example_of_the_page_passes() {
     project.sh("kitchen test");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_member_without_power_is_silent_and_comes_back_with_its_disk() {
     let kubernetes = shared();
     let serves = "{step: wait web, command: nc -z -w 2 db 80}";
@@ -53,8 +55,8 @@ fn a_member_without_power_is_silent_and_comes_back_with_its_disk() {
     project.sh("grep '1 of 2 live' list");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_pause_freezes_the_processes_and_a_stop_lets_them_end() {
     let kubernetes = shared();
     let inside = |command| {
@@ -74,8 +76,8 @@ fn a_pause_freezes_the_processes_and_a_stop_lets_them_end() {
         .ends(0, &["the address still answers"]);
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_command_that_a_stop_ends_is_no_failed_test() {
     let kubernetes = shared();
     let steps = "{concurrent: [{step: exec db, command: 'touch /up; sleep 999'}, \
@@ -85,8 +87,8 @@ fn a_command_that_a_stop_ends_is_no_failed_test() {
     project.start("kitchen test").ends(20, &["switched off"]);
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn with_a_claim_a_power_cut_deletes_the_pod_and_keeps_the_data() {
     let kubernetes = shared();
     let project = Project::new(kubernetes);
@@ -110,8 +112,8 @@ fn with_a_claim_a_power_cut_deletes_the_pod_and_keeps_the_data() {
     assert_eq!(project.objects(), "");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn systemd_boots() {
     let kubernetes = shared();
     let steps = "{step: exec db, command: 'systemd-run -u nap sleep 999'}, pause db, resume db, \
@@ -123,8 +125,8 @@ fn systemd_boots() {
         .sh("kitchen test");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn what_a_pod_cannot_do_is_refused_before_it_is_created() {
     let kubernetes = shared();
     let mut project = Project::new(kubernetes);
@@ -148,8 +150,8 @@ fn what_a_pod_cannot_do_is_refused_before_it_is_created() {
     }
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_command_that_dies_with_its_pod_is_no_expected_failure() {
     let kubernetes = shared();
     let step = "{step: exec db, command: 'touch /tmp/began; sleep 999', expect_failure: true}";

@@ -1,11 +1,12 @@
 //! Nothing of ours stays, and nothing of others goes.
 
 use banquet_chaos::{Driver, Kind, Plan};
+use banquet_test_kit::needs;
 
-use crate::support::{Project, kitchen, require_tools, shared};
+use crate::support::{Project, kitchen, shared};
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn gc_finds_the_pod_of_a_lost_state_and_spares_look_alikes() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
@@ -23,8 +24,8 @@ fn gc_finds_the_pod_of_a_lost_state_and_spares_look_alikes() {
     assert_eq!(project.objects(), "pod/db-pod-other");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_cluster_can_have_a_namespace_of_its_own() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("create_namespace: true");
@@ -46,10 +47,9 @@ fn a_cluster_can_have_a_namespace_of_its_own() {
         .ends(1, &["NotFound"]);
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn kills_leave_nothing() {
-    require_tools();
     let directory = tempfile::tempdir().unwrap();
     let plan = Plan {
         kitchen: kitchen(),

@@ -1,13 +1,13 @@
 //! Kubernetes itself breaks. This needs a cluster of its own.
 
 use banquet_chaos::Kubernetes;
+use banquet_test_kit::needs;
 
-use crate::support::{Project, kitchen, require_tools, until};
+use crate::support::{Project, kitchen, until};
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_api_server_restarts_and_a_node_dies() {
-    require_tools();
     let variables = [("IMAGES", "busybox"), ("GRACE", "40s")];
     let mut kubernetes = Kubernetes::start(&kitchen(), &variables).unwrap();
     a_run_outlives_a_restart(&mut kubernetes);

@@ -1,5 +1,7 @@
 //! Each way in which Kubernetes refuses a pod is reported with its cause and advice.
 
+use banquet_test_kit::needs;
+
 use crate::support::{BUSYBOX, Project, each, shared, until};
 
 /// `create` must fail with these texts, long before any time limit, and `destroy` must leave nothing.
@@ -10,8 +12,8 @@ fn fails(project: &Project, texts: &[&str]) {
     assert_eq!(project.objects(), "");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_api_server_refuses_wrong_settings() {
     let kubernetes = shared();
     let long = format!("labels: {{team: {}}}", "x".repeat(64));
@@ -35,8 +37,8 @@ fn the_api_server_refuses_wrong_settings() {
     });
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_namespace_refuses_the_pod() {
     let kubernetes = shared();
     let held = "kubectl create configmap held; kubectl patch configmap held -p '{\"metadata\": {\"finalizers\": [\"a.b/c\"]}}'; \
@@ -60,8 +62,8 @@ fn the_namespace_refuses_the_pod() {
     });
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_problem_that_is_final_is_not_waited_for() {
     let kubernetes = shared();
     let own = |keys| format!("pod_template: {{spec: {{containers: [{{name: default, {keys}}}]}}}}");
@@ -90,8 +92,8 @@ fn a_problem_that_is_final_is_not_waited_for() {
     });
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_problem_that_can_pass_is_waited_for() {
     let kubernetes = shared();
     let cases = [
@@ -117,8 +119,8 @@ fn a_problem_that_can_pass_is_waited_for() {
     });
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_harmless_warning_does_not_end_a_slow_start() {
     let kubernetes = shared();
     // The nodes of the tests warn of each pod that they have no name server.
@@ -130,8 +132,8 @@ fn a_harmless_warning_does_not_end_a_slow_start() {
     project.sh("kitchen test");
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_container_that_runs_out_of_memory_is_named() {
     let kubernetes = shared();
     let hog = "command: [sh, -c, 'until [ -e /tmp/go ]; do sleep 0.1; done; exec tail /dev/zero']";
@@ -145,8 +147,8 @@ fn a_container_that_runs_out_of_memory_is_named() {
         .ends(20, &["its container has ended with exit code 137"]);
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn a_second_create_uses_the_corrected_settings() {
     let kubernetes = shared();
     let project = Project::new(kubernetes).with("image: 'No Name'");

@@ -1,5 +1,6 @@
 //! The Role on the plugin's page is exactly enough.
 
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 
 use crate::support::{Project, block, each, shared};
@@ -54,8 +55,8 @@ fn works(project: Project, resource: &str) -> bool {
     }
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_role_is_enough() {
     each(["pods", "pods/log", "events"], |resource| {
         let project = project(&manifests());
@@ -64,8 +65,8 @@ fn the_role_is_enough() {
     });
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn each_right_is_needed_and_doctor_names_it() {
     let all = manifests();
     let rules = all[1]["rules"].as_array().unwrap().iter().enumerate();

@@ -1,12 +1,13 @@
 //! The Deployment of `kitchen serve`, alone and with a standby.
 
 use banquet_chaos::Kubernetes;
+use banquet_test_kit::needs;
 
 use crate::deployment::{Deployment, Replica};
-use crate::support::{Project, kitchen, require_tools, shared, until};
+use crate::support::{Project, kitchen, shared, until};
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn the_deployment_tests_pods_and_keeps_its_runs_after_a_restart() {
     let kubernetes = shared();
     let project = Project::new(kubernetes)
@@ -74,8 +75,8 @@ impl Backlog {
     }
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
     let kubernetes = shared();
     let project = blocking_project(kubernetes, "{name: kubernetes, image: 'banquet/busybox:1'}");
@@ -99,8 +100,8 @@ fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
     until(|| !project.objects().contains("pod/db-"));
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn standby_waits_for_the_runs_of_a_frozen_server() {
     let kubernetes = shared();
     let project = blocking_project(kubernetes, "dummy");
@@ -115,10 +116,9 @@ fn standby_waits_for_the_runs_of_a_frozen_server() {
     );
 }
 
+#[needs("kubernetes")]
 #[test]
-#[ignore = "needs kubernetes, kitchen"]
 fn queue_survives_the_loss_of_the_api_server_and_of_a_node() {
-    require_tools();
     let mut kubernetes = Kubernetes::start(&kitchen(), &[]).unwrap();
     let project = blocking_project(&kubernetes, "dummy");
     let deployment = Deployment::with_standby(&project);

@@ -14,22 +14,14 @@ pub const BUSYBOX: &str = "banquet/busybox:1";
 
 /// The command, which cargo builds beside the executables of the plugin.
 pub fn kitchen() -> PathBuf {
-    Path::new(env!("CARGO_BIN_EXE_kitchen-driver-kubernetes")).with_file_name("kitchen")
-}
-
-pub fn require_tools() {
-    let built = kitchen()
-        .metadata()
-        .map(drop)
-        .map_err(|_| "run `cargo build` first");
-    banquet_test_kit::require_with("kubernetes", Kubernetes::is_installed());
-    banquet_test_kit::require_with("kitchen", built);
+    let path = Path::new(env!("CARGO_BIN_EXE_kitchen-driver-kubernetes")).with_file_name("kitchen");
+    assert!(path.exists(), "run `cargo build` first");
+    path
 }
 
 /// The Kubernetes that all tests share which do not break it.
 pub fn shared() -> &'static Kubernetes {
     static SHARED: OnceLock<Result<Kubernetes, String>> = OnceLock::new();
-    require_tools();
     let started = SHARED.get_or_init(|| Kubernetes::shared(&kitchen()));
     started.as_ref().unwrap()
 }

@@ -2,12 +2,12 @@
 #![cfg(target_os = "linux")]
 
 use banquet_sdk_testing::Subject;
+use banquet_test_kit::needs;
 use serde_json::json;
 
+#[needs("openstack")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs openstack"]
 async fn the_driver_holds_to_the_contract() {
-    banquet_test_kit::require("openstack");
     let cloud = banquet_chaos::OpenStack::shared().unwrap();
     let settings = json!({
         "openstack_auth_url": cloud.url, "openstack_username": "demo", "openstack_tenant": "demo",

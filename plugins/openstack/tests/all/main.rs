@@ -1,4 +1,4 @@
-//! The driver by itself. `tests/end_to_end/machines/openstack.rs` tests it through the command.
+//! The driver by itself. `tests/end_to_end/openstack.rs` tests it through the command.
 
 mod conformance;
 mod scripted;

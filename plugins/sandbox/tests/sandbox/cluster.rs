@@ -3,12 +3,12 @@
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Driver, Power};
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::support::{Machine, create_all, destroy_all, gone, peers, project};
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn members_reach_each_other_by_name_and_nothing_else_does() {
     let project = project().await;
@@ -107,7 +107,7 @@ async fn members_reach_each_other_by_name_and_nothing_else_does() {
     );
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn two_clusters_of_one_name_do_not_touch() {
     let first = project().await;
@@ -125,7 +125,7 @@ async fn two_clusters_of_one_name_do_not_touch() {
     gone(&second).await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
     let project = project().await;
@@ -152,13 +152,13 @@ async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
     gone(&project).await;
 }
 
+#[needs("route", "sandbox")]
 #[tokio::test]
-#[ignore = "needs route, sandbox"]
 async fn a_way_out_for_those_who_want_one() {
     let project = project().await;
     // The workstation's own address in its network: reached by those alone whose settings name it.
     let route = std::net::UdpSocket::bind("0.0.0.0:0").unwrap();
-    banquet_test_kit::require_with("route", route.connect("198.51.100.1:9"));
+    route.connect("198.51.100.1:9").unwrap();
     let own = route.local_addr().unwrap().ip();
     let server = tokio::net::TcpListener::bind((own, 0)).await.unwrap();
     let port = server.local_addr().unwrap().port();
@@ -270,12 +270,9 @@ impl Drop for Beyond {
     }
 }
 
+#[needs("ip", "root", "sandbox")]
 #[tokio::test]
-#[ignore = "needs ip, root, sandbox"]
 async fn the_world_is_reached_but_not_the_workstation_at_the_same_cable() {
-    let ip = std::process::Command::new("ip").arg("-V").output();
-    banquet_test_kit::require_with("ip", ip);
-    banquet_test_kit::require("root");
     let project = project().await;
     let beyond = Beyond::new();
     let mut server = beyond.serve();

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::{Connection, Driver, Exec, Transport};
 use banquet_sdk_tools::process::Collect;
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 
 use crate::support::{gone, project};
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn output_and_exit_codes_come_as_they_are() {
     let project = project().await;
@@ -49,7 +49,7 @@ async fn output_and_exit_codes_come_as_they_are() {
         .unwrap();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn what_a_command_leaves_behind_lives_on_and_does_not_hold_it() {
     let project = project().await;
@@ -80,7 +80,7 @@ async fn what_a_command_leaves_behind_lives_on_and_does_not_hold_it() {
     gone(&project).await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_dropped_command_ends_with_all_its_children() {
     let project = project().await;
@@ -125,7 +125,7 @@ impl Quiet for Box<dyn Connection> {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn files_travel_both_ways_with_their_modes() {
     let project = project().await;
@@ -179,7 +179,7 @@ async fn files_travel_both_ways_with_their_modes() {
         .unwrap();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_login_is_a_shell_on_the_instance() {
     let project = project().await;

@@ -2,7 +2,7 @@
 
 use banquet_sandbox::{SandboxDriver, SandboxTransport};
 use banquet_sdk_testing::{self as conformance, Subject};
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 
 use crate::support::{self, project};
 
@@ -16,14 +16,14 @@ fn subject() -> Subject {
     .listen(7007, server)
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn the_driver_keeps_the_contract() {
     project().await;
     conformance::driver(&subject()).await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn the_transport_keeps_the_contract() {
     project().await;

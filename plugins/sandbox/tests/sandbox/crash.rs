@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Driver, Result, State, StateStore};
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 use serde_json::{Map, Value};
 
 use crate::support::{Machine, Project, create_all, destroy_all, gone, project};
@@ -51,7 +51,7 @@ async fn make() {
     std::future::pending::<()>().await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn nothing_is_left_after_a_kill_at_any_moment() {
     let project = project().await;
@@ -82,7 +82,7 @@ async fn nothing_is_left_after_a_kill_at_any_moment() {
     }
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_lost_or_half_written_state_is_no_leak() {
     let project = project().await;
@@ -120,7 +120,7 @@ async fn a_lost_or_half_written_state_is_no_leak() {
     gone(&project).await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_creation_that_is_dropped_at_any_moment_is_no_leak() {
     let project = project().await;

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use banquet_sdk::{Driver, Power, Status};
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 
 use crate::support::{Machine, gone, project};
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn an_instance_is_a_machine_of_its_own() {
     let project = project().await;
@@ -47,7 +47,7 @@ async fn an_instance_is_a_machine_of_its_own() {
         .unwrap();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn root_in_an_instance_cannot_touch_the_workstation() {
     let project = project().await;
@@ -73,7 +73,7 @@ async fn root_in_an_instance_cannot_touch_the_workstation() {
         .unwrap();
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn power_and_the_layer_that_survives_it() {
     let project = project().await;
@@ -118,7 +118,7 @@ async fn power_and_the_layer_that_survives_it() {
     gone(&project).await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_directory_or_an_archive_as_root() {
     let project = project().await;

@@ -7,6 +7,7 @@ use banquet_sandbox::{SandboxDriver, SandboxTransport};
 use banquet_sdk::{
     Capabilities, Context, Driver, Links, PluginInfo, Result, Section, State, Status, async_trait,
 };
+use banquet_test_kit::needs;
 
 use super::support::{Machine, Project, create_all, destroy_all, helper, project};
 
@@ -19,7 +20,6 @@ async fn reaches(project: &Project, from: &Machine, to: &Machine) -> bool {
 }
 
 async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
-    banquet_test_kit::require("nftables");
     let mut members: Vec<Machine> = ["a", "b", "c"]
         .map(|suite| project.machine(Some("links"), suite))
         .into();
@@ -58,15 +58,15 @@ async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
     destroy_all(&project.driver, &mut members).await;
 }
 
+#[needs("nftables", "sandbox")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs nftables, sandbox"]
 async fn links_are_cut_from_the_workstation_and_healed() {
     let project = project().await;
     cut_and_heal(&project, &project.driver).await;
 }
 
+#[needs("nftables", "sandbox")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs nftables, sandbox"]
 async fn links_are_cut_over_the_transport_and_healed() {
     let project = project().await;
     let driver = Elsewhere(SandboxDriver::new(helper()));

@@ -7,7 +7,7 @@ use banquet_sandbox::SandboxDriver;
 use banquet_sdk::monitor::{Effort, Endpoint, Protocol};
 use banquet_sdk::{Driver, Power};
 use banquet_test_kit::monitoring::{Monitored, Scenarios, list_flows};
-use banquet_test_kit::{Machine, ignore_without, require};
+use banquet_test_kit::{Machine, needs};
 
 use super::support::{Project, project};
 
@@ -35,7 +35,7 @@ async fn run_locally(member: &Monitored<'_, SandboxDriver>, words: &[&str]) -> S
     String::from_utf8(output.stdout).unwrap()
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn packets_and_listeners_are_measured() {
     let project = project().await;
@@ -44,7 +44,7 @@ async fn packets_and_listeners_are_measured() {
     pair.destroy().await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn the_workstation_is_counted_whether_the_member_is_on_or_off() {
     let project = project().await;
@@ -68,7 +68,7 @@ async fn the_workstation_is_counted_whether_the_member_is_on_or_off() {
     pair.destroy().await;
 }
 
-#[ignore_without("sandbox")]
+#[needs("sandbox")]
 #[tokio::test]
 async fn a_killed_member_loses_its_link_without_another_reading() {
     let project = project().await;
@@ -88,10 +88,9 @@ async fn a_killed_member_loses_its_link_without_another_reading() {
     pair.destroy().await;
 }
 
+#[needs("nftables", "sandbox")]
 #[tokio::test]
-#[ignore = "needs nftables, sandbox"]
 async fn counters_coexist_with_faults_and_the_users_firewall() {
-    require("nftables");
     let project = project().await;
     let mut pair = create_pair(&project).await;
     pair.check_fault().await;

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use banquet_test_kit::needs;
+
 use crate::support::{Machine, create_all, destroy_all, project};
 
+#[needs("time", "sandbox")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow, needs sandbox"]
 async fn clusters_of_3_and_of_50() {
     let project = project().await;
     for count in [3, 50] {

@@ -10,7 +10,7 @@ use banquet_sdk::{
     Connection, Context, Driver, Exec, Identity, MemoryStore, Peer, Peers, State, Transport,
 };
 use banquet_sdk_testing::settings;
-use banquet_test_kit::{Directory, answer, find_processes, identity, require, run};
+use banquet_test_kit::{Directory, answer, find_processes, identity, run};
 
 /// Where the helper is, if not where cargo put it: an ordinary user may not look there.
 pub const HELPER: &str = "BANQUET_TEST_HELPER";
@@ -22,7 +22,6 @@ pub fn helper() -> PathBuf {
 }
 
 pub async fn project() -> Project {
-    require("sandbox");
     let project = Project::new();
     let machine = project.machine(None, "doctor");
     let findings = project.driver.doctor(&machine.cx).await.unwrap();

@@ -2,16 +2,15 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use banquet_test_kit::needs;
+
 use crate::support;
 
 /// All of the above once more, without any privilege.
+#[needs("nftables", "root", "user-sandbox")]
 #[test]
-#[ignore = "needs nftables, root, user-sandbox"]
 fn an_ordinary_user_has_all_of_it() {
     use std::os::unix::process::CommandExt;
-    banquet_test_kit::require("root");
-    banquet_test_kit::require("user-sandbox");
-    banquet_test_kit::require("nftables");
     const USER: u32 = 64_123;
     let place = tempfile::tempdir().unwrap();
     let open = std::fs::Permissions::from_mode(0o755);

@@ -7,7 +7,7 @@ use crate::bench::Bench;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
 use banquet_shell::provisioner::Shell;
-use banquet_test_kit::ignore_without;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 #[tokio::test]
@@ -191,7 +191,7 @@ async fn sudo_command_and_prefix_stand_before_the_script() {
     }
 }
 
-#[ignore_without("root")]
+#[needs("root")]
 #[tokio::test]
 async fn root_needs_no_sudo() {
     let bench = Bench::new()

@@ -4,6 +4,7 @@ use std::process::{Child, Command, Stdio};
 
 use banquet_sdk::Exec;
 use banquet_sdk_tools::process::Collect;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::server::{Sshd, answer};
@@ -54,8 +55,8 @@ impl Agent {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn every_command_can_sign_with_a_forwarded_agent() {
     let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
@@ -71,8 +72,8 @@ async fn every_command_can_sign_with_a_forwarded_agent() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn forward_agent_overrides_the_client_configuration() {
     let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
@@ -95,8 +96,8 @@ async fn forward_agent_overrides_the_client_configuration() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn forwarding_without_an_agent_warns() {
     let sshd = Sshd::start();
     std::fs::write(sshd.path("client"), "IdentityAgent none\n").unwrap();

@@ -1,5 +1,6 @@
 //! Servers that allow only some algorithms.
 
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::server::{Sshd, ssh_keygen};
@@ -9,8 +10,8 @@ async fn warning(restriction: &str) -> String {
     Sshd::with(restriction).notes_of_login(json!({})).await
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn current_algorithms_give_no_warning() {
     for restriction in [
         "KexAlgorithms ecdh-sha2-nistp256",
@@ -26,8 +27,8 @@ async fn current_algorithms_give_no_warning() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn old_algorithms_work_with_a_warning() {
     for restriction in [
         "KexAlgorithms diffie-hellman-group14-sha1",
@@ -46,8 +47,8 @@ async fn old_algorithms_work_with_a_warning() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn every_type_of_host_key_works() {
     let keys = Sshd::start();
     let directory = keys.directory.path();
@@ -70,8 +71,8 @@ async fn every_type_of_host_key_works() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn rsa_key_signs_with_the_hash_that_the_server_accepts() {
     let keys = Sshd::start();
     ssh_keygen(keys.directory.path(), "-t rsa -b 2048 -N '' -f rsa");

@@ -2,13 +2,14 @@
 
 use banquet_sdk::Transport;
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use serde_json::json;
 
 use crate::agent::Agent;
 use crate::server::{Sshd, answer, context, keygen, ssh_keygen, user};
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn keys_in_pem_formats_work() {
     let sshd = Sshd::start();
     for (name, options) in [
@@ -23,8 +24,8 @@ async fn keys_in_pem_formats_work() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn certificates_work_beside_the_key_in_the_agent_and_by_name() {
     let authority = Sshd::start();
     let trusted = format!("TrustedUserCAKeys {}", authority.path("id.pub").display());
@@ -52,8 +53,8 @@ async fn certificates_work_beside_the_key_in_the_agent_and_by_name() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn public_key_file_selects_a_key_of_the_agent() {
     let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
@@ -64,8 +65,8 @@ async fn public_key_file_selects_a_key_of_the_agent() {
     sshd.connect(settings).await.unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn login_continues_after_max_auth_tries() {
     let sshd = Sshd::with("MaxAuthTries 2");
     let agent = Agent::start(&sshd);
@@ -85,8 +86,8 @@ async fn login_continues_after_max_auth_tries() {
     assert!(!error.message.contains("of the agent"), "{error}");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn configured_credentials_come_before_the_keys_of_the_agent() {
     let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
@@ -103,8 +104,8 @@ async fn configured_credentials_come_before_the_keys_of_the_agent() {
     assert!(order.is_sorted(), "{message}");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn server_may_require_two_keys() {
     let sshd = Sshd::with("AuthenticationMethods publickey,publickey");
     let error = sshd.connect(json!({})).await.err().unwrap();
@@ -119,8 +120,8 @@ async fn server_may_require_two_keys() {
         .unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn jump_host_of_the_client_configuration_uses_its_own_key() {
     let jump = Sshd::start();
     let sshd = Sshd::start();
@@ -136,8 +137,8 @@ async fn jump_host_of_the_client_configuration_uses_its_own_key() {
     assert_eq!(sshd.notes_of_login(settings).await, "");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn client_configuration_sets_variables_and_the_source_address() {
     let sshd = Sshd::with("AcceptEnv GREETING CARGO_PKG_NAME");
     let text = "SetEnv GREETING=\"a b\"\nSendEnv CARGO_PKG_N*\nBindAddress 127.0.0.7\n";
@@ -155,8 +156,8 @@ async fn client_configuration_sets_variables_and_the_source_address() {
     assert_eq!(printed, format!("a b,{name},127.0.0.7"));
 }
 
+#[needs("sshd")]
 #[test]
-#[ignore = "needs sshd"]
 fn unsupported_ways_to_log_in_are_warnings() {
     let sshd = Sshd::start();
     ssh_keygen(sshd.directory.path(), "-t ed25519 -a 1 -N secret -f locked");

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{ErrorKind, Exec, Line, Output, State, Transport, async_trait};
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use serde_json::json;
 use tokio::sync::mpsc;
 
@@ -21,8 +22,8 @@ impl Output for Messages {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_wrong_key_is_named_with_what_the_server_takes() {
     let sshd = Sshd::start();
     keygen(&sshd.path("wrong"), "ed25519", "");
@@ -35,8 +36,8 @@ async fn a_wrong_key_is_named_with_what_the_server_takes() {
     assert_eq!(error.kind, ErrorKind::Machine);
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_wrong_password_is_refused_and_not_shown() {
     let sshd = Sshd::start();
     let over = json!({"ssh_key": null, "password": "wrong-one", "ssh_key_passphrase": "x"});
@@ -45,8 +46,8 @@ async fn a_wrong_password_is_refused_and_not_shown() {
     assert!(!error.message.contains("wrong-one"), "{error}");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_missing_key_file_is_the_configurations_fault_at_once() {
     let sshd = Sshd::start();
     let over = json!({"ssh_key": "nowhere", "max_wait_until_ready": 600});
@@ -55,8 +56,8 @@ async fn a_missing_key_file_is_the_configurations_fault_at_once() {
     assert!(error.message.contains("nowhere"), "{error}");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_changed_host_key_is_refused_at_once() {
     let sshd = Sshd::start();
     let known = sshd.path("known");
@@ -81,8 +82,8 @@ async fn a_changed_host_key_is_refused_at_once() {
     );
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn an_unknown_host_is_refused_where_keys_must_be_known() {
     let sshd = Sshd::start();
     let known = sshd.path("known");
@@ -148,8 +149,8 @@ async fn no_host_name_is_the_configurations_fault() {
     );
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_connection_cut_within_a_command_is_an_error_and_the_next_command_runs() {
     let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
@@ -169,8 +170,8 @@ async fn a_connection_cut_within_a_command_is_an_error_and_the_next_command_runs
     answer(connection.as_ref(), &format!("kill {id}")).await;
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_machine_that_falls_silent_is_noticed_by_keepalive() {
     let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
@@ -192,8 +193,8 @@ async fn a_machine_that_falls_silent_is_noticed_by_keepalive() {
     answer(connection.as_ref(), &format!("kill {id}")).await;
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_connection_cut_within_an_upload_is_an_error_and_the_next_upload_is_whole() {
     let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
@@ -212,8 +213,8 @@ async fn a_connection_cut_within_an_upload_is_an_error_and_the_next_upload_is_wh
     assert_eq!(std::fs::read(sshd.path("remote/large")).unwrap(), bytes);
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_kept_connection_that_died_is_made_again() {
     let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
@@ -235,8 +236,8 @@ async fn a_kept_connection_that_died_is_made_again() {
     assert_eq!(cut.connections(), 2);
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_machine_that_boots_is_waited_for() {
     let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
@@ -265,8 +266,8 @@ async fn a_cancelled_wait_ends_at_once() {
     assert_eq!(ended.err().unwrap().kind, ErrorKind::Cancelled);
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_login_shell_that_runs_nothing_is_named_at_once() {
     for (shell, said) in [
         (

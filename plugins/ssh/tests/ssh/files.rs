@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Exec, State, Transport};
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 
-use crate::server::{Sshd, answer, context, user};
+use crate::server::{Sshd, answer, context};
 
 /// Changes with every write of a file.
 fn written(path: &std::path::Path) -> (i64, i64, u64) {
@@ -19,8 +20,8 @@ fn cx(sshd: &Sshd) -> Context {
     context(sshd.settings(), sshd.directory.path())
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn only_what_changed_is_sent_again_also_by_the_next_kitchen() {
     let sshd = Sshd::start();
     let tree = sshd.path("tree");
@@ -56,8 +57,8 @@ async fn only_what_changed_is_sent_again_also_by_the_next_kitchen() {
     );
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn what_is_gone_over_there_is_sent_again() {
     let sshd = Sshd::start();
     let file = sshd.path("file");
@@ -77,15 +78,10 @@ async fn what_is_gone_over_there_is_sent_again() {
     }
 }
 
+#[needs("sshd", "root")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd, root"]
 async fn a_command_runs_as_another_user() {
     let sshd = Sshd::start();
-    let root = match user().as_str() {
-        "root" => Ok(()),
-        other => Err(format!("the tests run as {other}")),
-    };
-    banquet_test_kit::require_with("root", root);
     let connection = Ssh::default()
         .connect(&cx(&sshd), &State::in_memory())
         .await
@@ -99,8 +95,8 @@ async fn a_command_runs_as_another_user() {
 
 /// Commands of which nobody hears any more keep their sessions until they have ended: others wait
 /// for them.
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn commands_that_were_given_up_leave_sessions_for_others() {
     let sshd = Sshd::with("MaxSessions 3");
     let settings = sshd.settings_with(serde_json::json!({"max_ssh_sessions": 2}));
@@ -122,8 +118,8 @@ async fn commands_that_were_given_up_leave_sessions_for_others() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn more_commands_than_sessions_wait_for_each_other() {
     let sshd = Sshd::with("MaxSessions 3");
     let settings = sshd.settings_with(serde_json::json!({"max_ssh_sessions": 2}));

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use banquet_sdk::{Exec, State, Transport};
 use banquet_sdk_tools::process::Collect;
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use russh::keys::ssh_key::LineEnding;
 use russh::keys::{Algorithm, PrivateKey};
 use russh::server::{self, Auth, ChannelOpenHandle, Response, Server as _};
@@ -15,8 +16,8 @@ use serde_json::json;
 use crate::agent::Agent;
 use crate::server::{Sshd, answer, connect, context, keygen, user};
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_key_of_every_kind_gets_in() {
     let sshd = Sshd::start();
     for kind in ["ed25519", "rsa", "ecdsa"] {
@@ -30,8 +31,8 @@ async fn a_key_of_every_kind_gets_in() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn the_second_of_two_keys_gets_in() {
     let sshd = Sshd::start();
     keygen(&sshd.path("wrong"), "ed25519", "");
@@ -39,8 +40,8 @@ async fn the_second_of_two_keys_gets_in() {
     sshd.connect(keys).await.unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_key_with_a_passphrase_needs_it_or_an_agent() {
     let sshd = Sshd::start();
     keygen(&sshd.path("locked"), "ed25519", "open sesame");
@@ -71,8 +72,8 @@ async fn a_key_with_a_passphrase_needs_it_or_an_agent() {
     sshd.connect(with).await.unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn an_agent_gets_in_without_any_file() {
     let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
@@ -85,8 +86,8 @@ async fn an_agent_gets_in_without_any_file() {
     sshd.connect(over).await.unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn the_users_file_says_where_and_as_whom() {
     let sshd = Sshd::start();
     let text = format!(
@@ -104,8 +105,8 @@ async fn the_users_file_says_where_and_as_whom() {
     assert_eq!(answer(connection.unwrap().as_ref(), "id -un").await, user());
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn compression_is_agreed_on() {
     let sshd = Sshd::start();
     for value in [json!(true), json!("zlib"), json!("none")] {
@@ -115,8 +116,8 @@ async fn compression_is_agreed_on() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_state_wins_over_the_settings() {
     let sshd = Sshd::start();
     let values = sshd.settings_with(json!({"username": "nobody-of-this-name", "port": 1}));
@@ -127,8 +128,8 @@ async fn a_state_wins_over_the_settings() {
     Ssh::default().connect(&cx, &state).await.unwrap();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn login_is_a_command_line_that_gets_in() {
     let sshd = Sshd::start();
     let cx = context(sshd.settings(), sshd.directory.path());
@@ -250,15 +251,10 @@ async fn a_password_gets_in_by_itself_and_at_a_prompt() {
     }
 }
 
+#[needs("csh", "tcsh", "fish", "sshd")]
 #[tokio::test]
-#[ignore = "needs csh, tcsh, fish, sshd"]
 async fn any_login_shell_will_do() {
     for shell in ["csh", "tcsh", "fish"] {
-        let found = std::process::Command::new(shell)
-            .args(["-c", "exit 0"])
-            .output();
-        let found = found.map(drop).map_err(|error| error.to_string());
-        banquet_test_kit::require_with(shell, found);
         let command = format!("ForceCommand {shell} -c \"$SSH_ORIGINAL_COMMAND\"");
         let sshd = Sshd::with(&command);
         let connection = sshd.connect(json!({})).await.unwrap();
@@ -279,8 +275,8 @@ async fn any_login_shell_will_do() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn a_command_has_a_terminal_where_it_is_asked_for() {
     let sshd = Sshd::start();
     let asked = "[ -t 0 ] && [ -t 1 ] && echo yes || echo no; echo said >&2; cat; exit 3";
@@ -303,8 +299,8 @@ async fn a_command_has_a_terminal_where_it_is_asked_for() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn long_variables_and_control_characters_pass_a_terminal() {
     let sshd = Sshd::start();
     let connection = sshd.connect(json!({"request_pty": true})).await.unwrap();

@@ -2,6 +2,7 @@
 
 use banquet_sdk::{Error, Line, Output, State, Transport, async_trait};
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -18,8 +19,8 @@ async fn fails(sshd: &Sshd, settings: Value, text: &str) -> Error {
     error
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn incompatible_server_fails_at_once() {
     for (config, text) in [
         (
@@ -41,16 +42,16 @@ async fn incompatible_server_fails_at_once() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn gateway_that_forbids_forwarding_fails_at_once() {
     let sshd = Sshd::with("AllowTcpForwarding no");
     let settings = json!({"proxy_jump": format!("{}@127.0.0.1:{}", user(), sshd.port)});
     assert!(!was_retried(&fails(&sshd, settings, "forbid").await));
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn only_a_missing_proxy_command_is_permanent() {
     let sshd = Sshd::start();
     let missing = json!({"ssh_proxy_command": "no-such-program %h"});
@@ -61,8 +62,8 @@ async fn only_a_missing_proxy_command_is_permanent() {
     assert!(was_retried(&fails(&sshd, failing, "not up yet").await));
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn other_protocol_is_permanent_and_a_busy_server_is_not() {
     let sshd = Sshd::start();
     for (greeting, is_temporary) in [
@@ -84,8 +85,8 @@ async fn other_protocol_is_permanent_and_a_busy_server_is_not() {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn unresolvable_name_fails_after_connection_retries() {
     let sshd = Sshd::start();
     // The resolver rejects an empty label without asking a server.
@@ -94,8 +95,8 @@ async fn unresolvable_name_fails_after_connection_retries() {
     assert!(error.hints[0].contains("connection_retries"), "{error}");
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn password_is_retried_while_the_server_takes_only_keys() {
     let sshd = Sshd::with("AuthenticationMethods publickey");
     std::fs::write(
@@ -113,8 +114,8 @@ async fn password_is_retried_while_the_server_takes_only_keys() {
     ));
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn boot_banner_extends_the_wait_for_a_refused_login() {
     let files = Sshd::start();
     std::fs::write(files.path("banner"), "System is booting up.\n").unwrap();
@@ -137,8 +138,8 @@ impl Output for KeyInstaller {
     }
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn key_that_is_installed_late_is_waited_for() {
     let sshd = Sshd::start();
     keygen(&sshd.path("late"), "ed25519", "");

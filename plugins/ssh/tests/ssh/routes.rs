@@ -2,13 +2,14 @@
 
 use banquet_sdk::{State, Transport};
 use banquet_ssh::Ssh;
+use banquet_test_kit::needs;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 
 use crate::server::{Cut, Sshd, answer, connect, context, user};
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn through_a_gateway() {
     let gateway = Sshd::start();
     let sshd = Sshd::start();
@@ -37,8 +38,8 @@ async fn through_a_gateway() {
     );
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn through_a_chain_of_jumps_of_the_users_file() {
     let outer = Sshd::start();
     let inner = Sshd::start();
@@ -82,8 +83,8 @@ async fn through_a_chain_of_jumps_of_the_users_file() {
     );
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn through_a_command() {
     let sshd = Sshd::start();
     let relay = "import socket,sys,os,threading\n\
@@ -105,8 +106,8 @@ async fn through_a_command() {
     assert!(error.message.contains("shake hands"), "{error}");
 }
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn through_an_http_proxy() {
     let sshd = Sshd::start();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -150,8 +151,8 @@ async fn through_an_http_proxy() {
     proxy.abort();
 }
 
+#[needs("sshd")]
 #[tokio::test]
-#[ignore = "needs sshd"]
 async fn login_goes_through_the_gateway() {
     let gateway = Sshd::start();
     let sshd = Sshd::start();

@@ -3,6 +3,7 @@
 use banquet_sdk::{Capabilities, Context, Driver, PluginInfo, Result, State, Status, async_trait};
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::{Config, Ssh};
+use banquet_test_kit::needs;
 
 use crate::server::Sshd;
 
@@ -43,8 +44,8 @@ class H(s.BaseRequestHandler):\n def handle(self):\n  self.request.sendall(self.
 s.TCPServer.allow_reuse_address = True\n\
 s.TCPServer(('127.0.0.1', PORT), H).serve_forever()\n";
 
+#[needs("sshd")]
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs sshd"]
 async fn a_connection_holds_to_the_contract() {
     let sshd = Sshd::start();
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();

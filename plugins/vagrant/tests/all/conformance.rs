@@ -2,16 +2,15 @@
 
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use banquet_vagrant::Vagrant;
 use serde_json::json;
 
 use crate::support;
 
+#[needs("vagrant")]
 #[tokio::test]
-#[ignore = "needs vagrant"]
 async fn driver_conforms() {
-    require("vagrant");
     let subject = Subject::new(Vagrant, Ssh::default())
         .driver_settings(support::section())
         .transport_settings(json!({"connection_retry_sleep": 0.1}));

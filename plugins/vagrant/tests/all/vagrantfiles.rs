@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 
 use crate::support::{Project, StandIn};
 use serde_json::{Value, json};
@@ -38,10 +38,9 @@ const ERB: &str = r#"Vagrant.configure("2") do |c|
 end
 "#;
 
+#[needs("vagrant")]
 #[tokio::test]
-#[ignore = "needs vagrant"]
 async fn vagrant_renders_a_template_in_erb_once_for_each_create() {
-    require("vagrant");
     let (project, stand_in) = (Project::new(), StandIn::new());
     std::fs::write(project.root.path().join("Vagrantfile.erb"), ERB).unwrap();
     let mut section = stand_in.section();
@@ -108,10 +107,9 @@ fn validate(root: &Path) -> String {
     text
 }
 
+#[needs("vagrant")]
 #[tokio::test]
-#[ignore = "needs vagrant"]
 async fn vagrant_finds_no_fault_with_them() {
-    require("vagrant");
     let (project, stand_in) = (Project::new(), StandIn::new());
     std::fs::create_dir(project.root.path().join("x")).unwrap();
     std::fs::write(project.root.path().join("ca.pem"), "").unwrap();

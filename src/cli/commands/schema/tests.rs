@@ -234,8 +234,8 @@ fn the_schema_refuses_only_unknown_keys_in_the_files_of_the_project() {
     assert_only_unknown_keys_are_refused(&folder);
 }
 
+#[banquet_test_kit::needs("corpus")]
 #[test]
-#[ignore = "needs corpus"]
 fn the_schema_refuses_of_what_people_wrote_the_keys_that_nothing_reads_and_no_others() {
     let corpus = banquet_test_kit::corpus("corpus");
     assert_only_unknown_keys_are_refused(&corpus.join("files"));

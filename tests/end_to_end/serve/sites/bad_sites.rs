@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use banquet_test_kit::require;
+use banquet_test_kit::needs;
 use banquet_test_kit::serve::Server;
 use serde_json::{Value, json};
 
@@ -46,8 +46,8 @@ fn reply_endlessly(
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn each_bad_site_gets_its_reason_and_the_good_one_works() {
     let project = shop("verify db");
     let site = Server::start(&project, "");
@@ -87,8 +87,8 @@ fn each_bad_site_gets_its_reason_and_the_good_one_works() {
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn endless_answer_of_a_reachable_site_is_cut_off() {
     let central = Central::start(&json!({"lab": stand_in(|path, it| match path {
         "/api/v1/server" | "/api/v1/projects" => reply_json(&it, &json!([{"name": "shop"}])),
@@ -175,10 +175,9 @@ fn neither_markup_nor_the_token_of_a_site_reaches_a_browser() {
     );
 }
 
+#[needs("openssl")]
 #[test]
-#[ignore = "needs openssl"]
 fn certificate_must_fit_the_ca_and_the_host() {
-    require("openssl");
     let project = shop("verify db");
     let new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=lab -addext subjectAltName=IP:127.0.0.1";
     run_in(
@@ -202,8 +201,8 @@ fn certificate_must_fit_the_ca_and_the_host() {
     }
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn earlier_state_of_a_run_is_not_shown_as_the_current_one() {
     let project = shop("sleep 20ms, approve go on?");
     let site = Server::start(&project, "");

@@ -3,26 +3,22 @@
 use std::io::BufRead;
 
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, require};
+use banquet_test_kit::{Project, needs};
 use serde_json::json;
 
 use super::{Central, Mode, Wire, await_site, messages};
 use crate::serve::{shop, with_fault};
 
+#[needs("curl", "jq", "openssl", "sandbox")]
 #[test]
-#[ignore = "needs curl, jq, openssl, sandbox"]
 fn fixture_passes_its_gate() {
-    require("sandbox");
-    require("curl");
-    require("jq");
-    require("openssl");
     Project::copy_of("fixtures/sites")
         .kitchen("test --gate")
         .succeeds();
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn follower_and_page_catch_up_after_an_outage() {
     let project = shop("approve go on?, {step: run, command: seq 3000}");
     let site = Server::start(&project, "");
@@ -71,8 +67,8 @@ fn follower_and_page_catch_up_after_an_outage() {
     assert_eq!(site.get("runs").json(200)["total"], 1);
 }
 
+#[needs("time")]
 #[test]
-#[ignore = "slow"]
 fn request_whose_answer_is_lost_takes_effect_once() {
     let project = with_fault();
     let config = project

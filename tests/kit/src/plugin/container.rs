@@ -12,7 +12,6 @@ use banquet_sdk::{
 use serde_json::{Value, json};
 
 use super::{Fixture, run};
-use crate::require;
 
 /// A running container, which is removed when this is dropped. `D` and `T` are the driver and the
 /// transport of the Docker plugin. The test names them, so that the kit does not depend on it.
@@ -26,7 +25,6 @@ pub struct Container<D, T> {
 impl<D: Driver + Default, T: Transport + Default> Container<D, T> {
     /// Starts `banquet/debian-NAME:1`, which must exist.
     pub async fn of(name: &str) -> Self {
-        require(&format!("docker-{name}"));
         let mut container = Self {
             fixture: Fixture::unique("debian-12"),
             state: State::in_memory(),

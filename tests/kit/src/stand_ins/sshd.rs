@@ -38,7 +38,7 @@ impl Sshd {
 
     /// With further lines of sshd_config.
     pub fn with(more: &str) -> Self {
-        crate::require_with("sshd", check_programs());
+        check_programs().unwrap();
         let directory = TempDir::new().unwrap();
         let at = |name: &str| directory.path().join(name);
         keygen(&at("host"), "ed25519", "");

@@ -24,7 +24,7 @@ pub fn python() -> Command {
 impl StandIn {
     /// With options of `serve.py`.
     pub fn start(options: &str) -> Self {
-        crate::require_with("winrm", Self::try_start(options))
+        Self::try_start(options).unwrap()
     }
 
     /// For the benchmarks, which go on without the stand-in.

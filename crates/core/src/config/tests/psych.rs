@@ -44,12 +44,10 @@ $stdin.read.force_encoding('UTF-8').split("\n====\n", -1).each do |text|
 end
 "#;
 
+#[banquet_test_kit::needs("ruby")]
 #[test]
-#[ignore = "needs ruby"]
 fn snippets_are_read_as_psych_reads_them() {
-    let ruby = banquet_erb::ruby().ok_or("there is no `ruby` on the PATH");
-    banquet_test_kit::require_with("ruby", ruby.as_ref().map(drop));
-    let mut child = Command::new(ruby.unwrap())
+    let mut child = Command::new(banquet_erb::ruby().unwrap())
         .args(["-ryaml", "-rjson", "-e", PROGRAM])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -152,8 +152,8 @@ fn is_taken(form: &Form, key: &str) -> bool {
     }
 }
 
+#[banquet_test_kit::needs("time")]
 #[test]
-#[ignore = "slow"]
 fn the_reader_takes_from_a_step_the_keys_that_are_reported_and_no_others() {
     let own = lines().flat_map(|form| form.keys);
     let universe: BTreeSet<&str> = own.copied().chain(OPTIONS).chain(VERDICT_OPTIONS).collect();

@@ -99,10 +99,9 @@ mod tests {
 
     use super::*;
 
+    #[banquet_test_kit::needs("pgrep")]
     #[test]
-    #[ignore = "needs pgrep"]
     fn descendants_in_other_groups_are_killed_without_proc() {
-        banquet_test_kit::require_with("pgrep", crate::tool::needs("pgrep", "").map(drop));
         let mut command = Command::new("perl")
             .args([
                 "-e",

@@ -98,10 +98,9 @@ mod tests {
 
     use super::*;
 
+    #[banquet_test_kit::needs("ps")]
     #[test]
-    #[ignore = "needs ps"]
     fn both_sources_find_descendants_and_marked_processes() {
-        banquet_test_kit::require_with("ps", crate::tool::needs("ps", "").map(drop));
         let value = format!("/my tests/ü {}", std::process::id());
         let mut shell = Command::new("sh")
             .args(["-c", "sh -c 'echo $$; read line'; :", "--wanted"])

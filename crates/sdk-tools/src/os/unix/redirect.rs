@@ -251,7 +251,7 @@ mod tests {
     }
 
     // A machine that can run sandboxes has a kernel with the listener of seccomp.
-    #[banquet_test_kit::ignore_without("sandbox")]
+    #[banquet_test_kit::needs("sandbox")]
     #[test]
     fn only_the_listed_port_leads_elsewhere() {
         let original = serve("original ");

@@ -482,13 +482,9 @@ mod tests {
         assert_eq!(lines[2..5], ["ENV A=1", "RUN true", "RUN id"]);
     }
 
+    #[banquet_test_kit::needs("ruby")]
     #[test]
-    #[ignore = "needs ruby"]
     fn a_dockerfile_may_be_a_template() {
-        let ruby = banquet_erb::ruby()
-            .map(drop)
-            .ok_or("there is no `ruby` on the PATH");
-        banquet_test_kit::require_with("ruby", ruby);
         let text = "FROM <%= @image %>\nRUN useradd <%= @username %>\n\
                     RUN echo '<%= File.read(@public_key).strip %>' <%= @env[0] %>\n";
         let root = project(&[("Dockerfile", text), ("wrong", "FROM a\n<%= nil + 1 %>\n")]);

@@ -12,7 +12,7 @@ use banquet_sdk_tools::links::holders::{Holder, Launcher, apply, read_interfaces
 use banquet_test_kit::network_faults::{
     Faults, Host, Namespaces, Network, check, check_waiting_packets, scenarios,
 };
-use banquet_test_kit::{check_command, require, stock_kernel};
+use banquet_test_kit::{check_command, stock_kernel};
 use bollard::container::LogOutput;
 use futures::StreamExt;
 use tokio::process::{Child, Command};
@@ -115,11 +115,9 @@ fn create_network() -> Namespaces<impl Fn(&Faults) + Sync> {
     })
 }
 
+#[banquet_test_kit::needs("nftables", "root")]
 #[test]
-#[ignore = "needs nftables, root"]
 fn nftables_loses_and_filters_packets() {
-    require("root");
-    require("nftables");
     let mut network = create_network();
     check(&mut network, &scenarios::losses());
     check(&mut network, &scenarios::filters());
@@ -127,46 +125,33 @@ fn nftables_loses_and_filters_packets() {
     check(&mut network, &scenarios::ports());
 }
 
+#[banquet_test_kit::needs("nftables", "root")]
 #[test]
-#[ignore = "needs nftables, root"]
 fn holders_disturb_packets() {
-    require("root");
-    require("nftables");
     check(&mut create_network(), &scenarios::incoming_disturbances());
 }
 
+#[banquet_test_kit::needs("nftables", "netem", "root")]
 #[test]
-#[ignore = "needs nftables, netem, root"]
 fn netem_disturbs_packets() {
-    require("root");
-    require("nftables");
-    require("netem");
     check(&mut create_network(), &scenarios::queues());
 }
 
+#[banquet_test_kit::needs("nftables", "netem", "root")]
 #[test]
-#[ignore = "needs nftables, netem, root"]
 fn netem_loses_no_waiting_packet() {
-    require("root");
-    require("nftables");
-    require("netem");
     check_waiting_packets(&mut create_network(), Host::Member);
 }
 
+#[banquet_test_kit::needs("nftables", "root")]
 #[test]
-#[ignore = "needs nftables, root"]
 fn holders_lose_no_waiting_packet() {
-    require("root");
-    require("nftables");
     check_waiting_packets(&mut create_network(), Host::Peer);
 }
 
+#[banquet_test_kit::needs("nftables", "netem", "root")]
 #[test]
-#[ignore = "needs nftables, netem, root"]
 fn holders_are_preferred_to_netem() {
-    require("root");
-    require("nftables");
-    require("netem");
     let directory = install_helper();
     let mut network = Namespaces::new(|_| {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
@@ -181,8 +166,8 @@ fn holders_are_preferred_to_netem() {
     network.set_faults(Host::Member, &Faults::default());
 }
 
+#[banquet_test_kit::needs("stock-kernel")]
 #[test]
-#[ignore = "needs stock-kernel"]
 fn stock_kernel_has_the_same_effects() {
     stock_kernel::run_tests("links::effect_tests::");
 }

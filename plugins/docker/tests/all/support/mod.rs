@@ -12,29 +12,6 @@ pub type Machine<'a> = banquet_test_kit::Machine<'a, Docker>;
 /// Made by `fixtures/images/build busybox`.
 pub const IMAGE: &str = "banquet/busybox:1";
 
-pub async fn require_docker() {
-    banquet_test_kit::require_with("docker", engine_with_image("busybox").await);
-}
-
-/// The image `banquet/debian-NAME:1`, which must exist.
-pub async fn debian(name: &str) -> String {
-    let found = engine_with_image(&format!("debian-{name}")).await;
-    banquet_test_kit::require_with(&format!("docker-{name}"), found);
-    format!("banquet/debian-{name}:1")
-}
-
-async fn engine_with_image(name: &str) -> Result<(), String> {
-    let engine = bollard::Docker::connect_with_defaults().map_err(|error| error.to_string())?;
-    let engine = engine
-        .negotiate_version()
-        .await
-        .map_err(|error| error.to_string())?;
-    let found = engine.inspect_image(&format!("banquet/{name}:1")).await;
-    found
-        .map(|_| ())
-        .map_err(|error| format!("{error}: fixtures/images/build {name} makes the image"))
-}
-
 /// The engine itself, for a look behind the driver's back.
 pub async fn engine() -> bollard::Docker {
     let engine = bollard::Docker::connect_with_defaults().unwrap();

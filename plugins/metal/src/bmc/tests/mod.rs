@@ -242,8 +242,8 @@ impl Bench {
     }
 }
 
+#[banquet_test_kit::needs("time")]
 #[tokio::test]
-#[ignore = "slow"]
 async fn a_host_is_switched_and_keeps_its_boot_mode_with_every_vendor() {
     use Habit::*;
     let habits = [

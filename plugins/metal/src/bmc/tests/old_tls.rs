@@ -4,7 +4,6 @@ use std::process::Stdio;
 
 use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::process;
-use banquet_test_kit::require;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -80,10 +79,9 @@ async fn connect(address: &str, pin: Option<String>) -> Result<()> {
     connector.connect().await.map(drop)
 }
 
+#[banquet_test_kit::needs("openssl")]
 #[tokio::test]
-#[ignore = "needs openssl"]
 async fn old_certificates_work_only_with_their_fingerprint() {
-    require("openssl");
     for (key, version) in [("rsa:1024", 3), ("rsa:1024", 1), ("rsa:2048", 1), (EC, 1)] {
         let certificate = Certificate::new(key, version).await;
         let pin = certificate.fingerprint();
@@ -110,10 +108,9 @@ async fn old_certificates_work_only_with_their_fingerprint() {
     }
 }
 
+#[banquet_test_kit::needs("openssl")]
 #[tokio::test]
-#[ignore = "needs openssl"]
 async fn unusable_tls_is_final_and_has_a_reason_and_a_way_out() {
-    require("openssl");
     for (key, options, reason) in [
         ("rsa:2048", "-tls1_2 -cipher kRSA", "RSA key exchange"),
         ("rsa:2048", "-tls1", "needs TLS 1.2"),
@@ -131,10 +128,9 @@ async fn unusable_tls_is_final_and_has_a_reason_and_a_way_out() {
     }
 }
 
+#[banquet_test_kit::needs("openssl")]
 #[tokio::test]
-#[ignore = "needs openssl"]
 async fn a_pinned_certificate_is_refused_from_a_server_without_its_key() {
-    require("openssl");
     for (key, version, other_key) in [
         ("rsa:1024", 3, "rsa:2048"),
         ("rsa:2048", 1, "rsa:2048"),

@@ -1,0 +1,5 @@
+//! Existing hosts: the transport `ssh` and the driver `proxy`.
+
+mod clusters;
+mod logins;
+mod pool;
