@@ -9,13 +9,12 @@ install_cross_libraries() {
     # The standard library for macOS is not packaged for 1.95.
     [ -d "$rustlib/x86_64-pc-windows-msvc" ] || micromamba create -qy -p "$tools/hosts/rust" -c conda-forge --no-deps \
         {rust,rust-src,rust-std-{x86_64-unknown-linux-gnu,x86_64-pc-windows-msvc,aarch64-apple-darwin}}=1.96.0 >/dev/null
+    install_python_packages ziglang ziglang==0.15.2
+    ln -sfn "$tools"/ziglang/lib/python3*/site-packages/ziglang "$tools/hosts/zig"
 }
 
 install_cross_compiler() {
-    local prefix=$tools/hosts
     install_cross_libraries
-    install_python_packages ziglang ziglang==0.15.2
-    ln -sfn "$tools"/ziglang/lib/python3*/site-packages/ziglang "$prefix/zig"
     install_musl_target x86_64 amd64
     install_musl_target aarch64 arm64
 }
