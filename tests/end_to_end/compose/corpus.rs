@@ -136,10 +136,9 @@ fn every_public_file_that_compose_accepts_is_accepted() {
         let file = entry.unwrap().path();
         if file.extension().is_some_and(|it| it == "yml") {
             println!("{}", file.display());
-            println!(
-                "accepted: {}",
-                check(&std::fs::read_to_string(&file).unwrap())
-            );
+            // Above the temporary project, a build context would be all of /tmp, or the whole machine.
+            let text = std::fs::read_to_string(&file).unwrap().replace("..", ".");
+            println!("accepted: {}", check(&text));
         }
     }
 }

@@ -114,10 +114,11 @@ fn service_that_cannot_recover_fails_the_next_check() {
 #[needs("compose")]
 #[test]
 fn policy_hides_no_exit_after_the_recovery() {
+    // The exit comes well after the two seconds in which it could be a reaction to the kill.
     let steps = "
             {step: kill web, process: httpd}
             wait web
-            {step: exec web, command: 'setsid sh -c \"sleep 2; killall httpd\" >/dev/null 2>&1 &'}
+            {step: exec web, command: 'setsid sh -c \"sleep 7; killall httpd\" >/dev/null 2>&1 &'}
             {step: wait web, log: {matches: start 3}}";
     let project = with_web("restart: always, init: true", steps);
     project

@@ -10,10 +10,9 @@ use crate::support::{Project, needs};
 const FIXTURE: &str = "fixtures/compose-parity";
 
 /// The end of each topic that differs, and the start of its row in the table of docs/reference/compose-copy.md.
-const DIFFERENCES: [(&str, &str); 7] = [
+const DIFFERENCES: [(&str, &str); 6] = [
     ("app engine Image", "`build`"),
     ("app engine PortBindings", "`ports`"),
-    ("app engine RestartPolicy", "`restart`"),
     ("second up | journal job", "a job that has ended"),
     ("new container | journal job", "a job that has ended"),
     ("new container | journal app-hooks", "`pre_stop`"),

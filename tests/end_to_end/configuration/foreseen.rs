@@ -118,7 +118,7 @@ fn a_path_of_a_plugin_that_is_missing_is_refused_in_a_cluster_and_doubted_elsewh
         "verifier: {name: shell, command: /opt/gone/x}",
         "transport: {name: ssh, ssh_key: ~/.ssh/gone}",
     ] {
-        let project = cluster(settings, "  - converge a\n");
+        let project = cluster(settings, "  - converge a\n  - verify a b\n");
         project.kitchen("validate").succeeds();
     }
 }

@@ -64,8 +64,8 @@ fn scripts_on_the_workstation_give_the_results_of_clean_ones() {
         ),
         (
             "faults: {jam: {local: true, set: ./check.sh, undo: 'true'}}",
-            "jam a, heal",
-            10,
+            "jam a, heal, {step: run, command: 'true'}",
+            20,
         ),
     ] {
         for (text, code) in [(FAILING, failure), (PASSING, 0)] {

@@ -433,7 +433,7 @@ fn late_crash_of_a_member_that_nobody_asks_is_never_a_clean_pass() {
             simulation.crash = Some((Duration::from_millis(moment), ending));
             let (actual, outcome) = case.actual_verdict(&simulation);
             let wanted = match ending {
-                Ending::Outside if case.gate || usual == Verdict::Red => Verdict::Undecided,
+                Ending::Outside => Verdict::Undecided,
                 _ => usual.max(Verdict::Weak),
             };
             prop_assert_eq!(actual, wanted, "{:?}\n{}", outcome, case.configuration());

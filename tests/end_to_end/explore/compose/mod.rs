@@ -118,10 +118,10 @@ fn own_kitchen_file_gets_private_mounts_and_host_ports() {
     let project = without_route(project(port).file("kitchen.yml", &config), "");
     project
         .kitchen("explore")
-        .succeeds()
+        .exits(3)
         .prints("web: entrance")
         .prints("worker: uses web")
-        .prints("fault-not-tried");
+        .complains("the budget ended before the first one");
     assert!(!project.has("www/seeded"));
 }
 

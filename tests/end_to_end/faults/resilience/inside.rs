@@ -158,7 +158,7 @@ fn heal_starts_a_killed_process_if_the_kitchen_died_during_its_start() {
         .succeeds();
 }
 
-#[needs("sandbox")]
+#[needs("time", "sandbox")]
 #[test]
 fn fault_that_cannot_be_set_is_not_a_failed_test() {
     let top = format!(

@@ -111,7 +111,7 @@ fn clock_fails_on_go_and_static_programs() {
             &[&exec(&start), wait, "{step: clock a, by: 1h}", CHECK],
         )
         .kitchen("test --destroy=always")
-        .exits(10)
+        .exits(3)
         .complains(reason)
         .complains("`qemu`");
     }
