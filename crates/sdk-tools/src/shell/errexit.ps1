@@ -15,7 +15,12 @@ $ErrorActionPreference = 'Stop'
         if ($last.GetType().Name -eq 'CommandAst') { return $last.GetCommandName() -like 'Test-*' }
         "$($last.Expression.TokenKind)" -notmatch 'PlusPlus|MinusMinus'
     }
-    $insertions = foreach ($statement in [ScriptBlock]::Create($kitchenCode).Ast.FindAll($isStatement, $true)) {
+    # The first word tells the kitchen that this is a mistake in the code, which is never an expected failure.
+    try { $parsed = [ScriptBlock]::Create($kitchenCode) } catch {
+        [Console]::Error.WriteLine('ParserError: ' + $_.Exception.InnerException.Message)
+        exit 1
+    }
+    $insertions = foreach ($statement in $parsed.Ast.FindAll($isStatement, $true)) {
         $end = ''
         if ($kitchenFalseFails -and (Test-Assertion $statement)) {
             $end += ' | ForEach-Object { $_; if ($_ -is [bool] -and !$_) { exit 1 } }'
