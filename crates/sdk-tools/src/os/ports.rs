@@ -1,7 +1,7 @@
 //! The ports of the workstation: who has them, and a lock by which runs take turns.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
 use std::time::Duration;
 use std::{fs, io};
 
@@ -78,8 +78,17 @@ impl Redirections {
         }
         let mut entries = self.0.iter();
         let (_, port) = entries.find(|(listed, _)| listed.port() == address.port())?;
-        UdpSocket::bind((address.ip(), 0)).ok().map(|_| *port)
+        is_own_address(address.ip()).then_some(*port)
     }
+}
+
+/// A successful `bind` would prove nothing: Wine allows any address, and so does Linux with `ip_nonlocal_bind`.
+fn is_own_address(address: IpAddr) -> bool {
+    if address.is_loopback() || address.is_unspecified() {
+        return true;
+    }
+    let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
+    interfaces.iter().any(|interface| interface.ip() == address)
 }
 
 /// A socket that does not listen yet. Other such sockets can have the same address.
