@@ -3,6 +3,7 @@
 
 use serde_json::Value as Json;
 
+use super::key::BLOCK_KEYS;
 use super::node::{Node, Value};
 use super::problem::Problem;
 use super::source::{Source, Span};
@@ -23,7 +24,7 @@ const VARIABLE_KEYS: [&str; 5] = [
 const MODULE_VARIABLES: &str = "variables";
 
 /// Keys that lead to the maps of variables. Below other keys, such as `attributes`, `environment` is data.
-const STRUCTURE_KEYS: [&str; 19] = [
+const STRUCTURE_KEYS: [&str; 12] = [
     "platforms",
     "suites",
     "lifecycle",
@@ -34,13 +35,6 @@ const STRUCTURE_KEYS: [&str; 19] = [
     "shellout_opts",
     "multisuites",
     "supersuites",
-    "steps",
-    "concurrent",
-    "during",
-    "rolling",
-    "before",
-    "after",
-    "back",
     "wait",
     "ready",
 ];
@@ -106,7 +100,8 @@ impl Walker<'_> {
                         for path in LITERAL_DRIVER_PATHS {
                             self.restore_spelling(&mut entry.node, path);
                         }
-                    } else if is_hook || STRUCTURE_KEYS.contains(&key) {
+                    } else if is_hook || STRUCTURE_KEYS.contains(&key) || BLOCK_KEYS.contains(&key)
+                    {
                         let is_multisuites = matches!(key, "multisuites" | "supersuites");
                         self.visit(&mut entry.node, in_multisuite || is_multisuites);
                     }
