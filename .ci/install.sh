@@ -68,10 +68,6 @@ install_common() {
     local packages=(perl curl openssl util-linux mmdebstrap iproute2 nftables procps openssh-client git python3 python3-venv)
     command -v dockerd >/dev/null || packages+=(docker.io containerd iptables)
     install_debian_packages "${packages[@]}"
-    if ! command -v micromamba >/dev/null; then
-        echo "Install micromamba first: some tools of the gate come from conda-forge." >&2
-        return 1
-    fi
     install_conda_package cargo-nextest cargo-nextest
     install_compose
     install_buildx
@@ -207,7 +203,7 @@ install_qemu() {
     local prefix=/opt/banquet-qemu packages=(qemu-system-x86 qemu-system-arm ovmf qemu-efi-aarch64) name file
     export PATH=$PATH:$prefix/bin
     command -v qemu-img >/dev/null || install_debian_packages qemu-utils
-    ! command -v qemu-system-x86_64 qemu-system-aarch64 >/dev/null || return 0
+    ! type qemu-system-x86_64 qemu-system-aarch64 >/dev/null 2>&1 || return 0
     apt-get update -qq
     mkdir -p "$prefix"/{bin,packages}
     mapfile -t packages < <(apt-get -s install --no-install-recommends "${packages[@]}" | awk '/^Inst/ { print $2 }')

@@ -3,11 +3,11 @@
 # more than its Rust tests.
 : "${scratch:?}"
 
-# usage: install_needs NEED…
+# usage: install_needs SUITE [NEED…]. Installs the `needs` in the file of the suite, and these.
 install_needs() {
     local need
     images=()
-    for need in "$@"; do
+    for need in $(read_suite "$1" needs) "${@:2}"; do
         install_requirement "$need"
     done
     [ ${#images[@]} -gt 0 ] || return 0
@@ -20,10 +20,10 @@ prepare_suite() {
     local needs
     stage "$1: build"
     cargo build --quiet --locked
-    needs=$(read_suite "$1" needs && tests/run --suite "$1" --needs)
+    needs=$(tests/run --suite "$1" --needs)
     stage "$1: installation"
     # shellcheck disable=SC2086 # words
-    install_needs $needs
+    install_needs "$1" $needs
 }
 
 test_suite() {
@@ -139,7 +139,7 @@ run_libraries() {
 
 run_site() {
     stage "site: installation"
-    install_requirement site
+    install_needs site
     stage "site: links, redirects and the search"
     # Only loopback exists there, so neither the site nor Chromium can reach another host.
     unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
@@ -148,7 +148,7 @@ run_site() {
 
 run_fuzz() {
     local target
-    install_requirement cargo-fuzz
+    install_needs fuzz
     stage "fuzz: format and clippy"
     cp Cargo.lock tests/fuzz
     cargo fmt --manifest-path tests/fuzz/Cargo.toml --check
@@ -288,7 +288,7 @@ run_hosts() {
 run_packages() {
     local install
     stage "packages: installation"
-    install_needs compose packages maturin
+    install_needs packages
     stage "packages: release build"
     # The README's command, for the last commit and with every driver. It installs into a directory
     # of this run, and leaves the contributor's `kitchen` alone.

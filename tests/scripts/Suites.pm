@@ -33,18 +33,19 @@ sub read_lines {
 # Returns {NAME => {about => [WORD…], crates => […], needs => […], options => […], paths => […]}}.
 sub load_suites {
     opendir my $directory, "$ROOT/tests/suites" or die "cannot read tests/suites: $!\n";
-    return { map { $_ => parse_suite($_) } grep { /\A[a-z0-9]+\z/ } readdir $directory };
+    return { map { $_ => parse_suite($_) } grep { /\A[\w-]+\z/ } readdir $directory };
 }
 
 sub parse_suite {
     my ($name) = @_;
+    die "tests/suites/$name: a suite has the name of its Rust module, so write `_` for `-`\n" if $name =~ /-/;
     my %suite = map { $_ => [] } @KEYS;
     my $number;
     for my $line ( read_lines("$ROOT/tests/suites/$name") ) {
         $number++;
         my ( $key, @words ) = split ' ', $line;
         next if !defined $key || $key =~ /\A#/;
-        die "tests/suites/$name:$number: expected one of: @KEYS\n" if !$suite{$key};
+        die "tests/suites/$name:$number: expected one of the words @KEYS, and not `$key`\n" if !$suite{$key};
         push @{ $suite{$key} }, @words;
     }
     return \%suite;

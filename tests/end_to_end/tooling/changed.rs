@@ -46,6 +46,10 @@ fn file_selects_the_suites_that_own_it() {
     ] {
         assert_eq!(select(file).join(" "), owners, "{file}");
     }
+
+    run(&directory, "git clean -qfd", 0);
+    directory.write("src/report/new.rs", "#[banquet_test_kit::needs(\"git\")]");
+    assert_eq!(affected_suites(&directory, "HEAD"), ["core", "verdicts"]);
 }
 
 /// A pattern that matches nothing would leave the files that it once meant without their suite.

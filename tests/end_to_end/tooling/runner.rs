@@ -118,7 +118,7 @@ fn needs_of_a_suite_are_those_of_its_tests() {
     let line = "BANQUET_SKIP=podman tests/run --suite machines";
     let output = run(&package, line, 0);
     assert!(
-        output.contains("machines::real ... ignored, needs time, podman"),
+        output.contains("machines::real, which needs time, podman"),
         "{output}"
     );
     assert_eq!(take_marks(&package), "boot main_path");
