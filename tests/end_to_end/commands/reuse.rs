@@ -105,12 +105,6 @@ fn each_change_runs_the_right_steps(mut project: Project) -> Project {
     project
 }
 
-#[needs("time", "sandbox")]
-#[test]
-fn each_change_runs_the_right_steps_on_sandboxes() {
-    each_change_runs_the_right_steps(chain("sandbox"));
-}
-
 #[needs("docker", "docker-redis")]
 #[test]
 fn each_change_runs_the_right_steps_on_docker() {
@@ -380,4 +374,14 @@ fn a_build_runs_again_when_its_old_source_comes_back() {
         project.kitchen("test --reuse --destroy=always").exits(code);
     }
     project.kitchen("test --failed").exits(2);
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("time", "sandbox")]
+    #[test]
+    fn each_change_runs_the_right_steps_on_sandboxes() {
+        each_change_runs_the_right_steps(chain("sandbox"));
+    }
 }

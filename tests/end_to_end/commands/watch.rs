@@ -16,30 +16,6 @@ fn project() -> Project {
 
 #[needs("time", "sandbox")]
 #[test]
-fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
-    let project = Project::copy_of("fixtures/hello-db");
-    let append = |path, text| project.write(path, &(project.read(path) + text));
-    let ran = project
-        .start("watch --exec 'echo it has $KITCHEN_VERDICT'")
-        .until("it has passed")
-        .after(|| append("test/ask", "# new\n"))
-        .until("it has passed")
-        .after(|| append("converge/web.sh", "exit 1\n"))
-        .until("it has failed")
-        .signal("INT")
-        .wait()
-        .succeeds();
-    ran.prints_no("restoring").prints_in_order(&[
-        "file test/ask changed",
-        "Step 5 is reused",
-        PASSED,
-        "file converge/web.sh changed",
-        FAILED,
-    ]);
-}
-
-#[needs("time", "sandbox")]
-#[test]
 fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
     for arguments in ["watch", "watch --poll"] {
         let project = project();
@@ -110,4 +86,32 @@ fn keys_test_again_and_open_a_shell() {
         .wait()
         .succeeds()
         .prints("kitchen: failed");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("time", "sandbox")]
+    #[test]
+    fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
+        let project = Project::copy_of("fixtures/hello-db");
+        let append = |path, text| project.write(path, &(project.read(path) + text));
+        let ran = project
+            .start("watch --exec 'echo it has $KITCHEN_VERDICT'")
+            .until("it has passed")
+            .after(|| append("test/ask", "# new\n"))
+            .until("it has passed")
+            .after(|| append("converge/web.sh", "exit 1\n"))
+            .until("it has failed")
+            .signal("INT")
+            .wait()
+            .succeeds();
+        ran.prints_no("restoring").prints_in_order(&[
+            "file test/ask changed",
+            "Step 5 is reused",
+            PASSED,
+            "file converge/web.sh changed",
+            FAILED,
+        ]);
+    }
 }

@@ -118,37 +118,6 @@ fn renamed_service_keeps_its_host_port_and_its_volume() {
 
 #[needs("compose")]
 #[test]
-fn images_of_both_releases_are_built_and_the_users_tag_stays() {
-    let steps = "
-        {step: exec app, command: test $BUILD = old}
-        upgrade app
-        {step: exec app, command: test $BUILD = new}";
-    let project = releases("", "", steps);
-    let tag = unique_name(&project);
-    let services = format!("services: {{app: {{build: ., image: {tag}, stop_grace_period: 1s}}}}");
-    let write_dockerfile = |path: &str, word: &str| {
-        project.write(
-            path,
-            &format!("FROM banquet/busybox:1\nENV BUILD={word}\nCMD [\"sleep\", \"3600\"]\n"),
-        );
-    };
-    project.write("compose.yaml", &services);
-    project.write("old/compose.yaml", &services);
-    write_dockerfile("Dockerfile", "own");
-    compose(&project, &["build"]).unwrap();
-    let _removal = super::Cleanup(|| drop(ask_docker(&["rmi", &tag])));
-    write_dockerfile("Dockerfile", "new");
-    write_dockerfile("old/Dockerfile", "old");
-    project
-        .kitchen("test --gate")
-        .succeeds()
-        .prints("app changes: image");
-    assert!(ask_docker(&["inspect", &tag]).contains("BUILD=own"));
-    project.kitchen("gc --yes --all").succeeds();
-}
-
-#[needs("compose")]
-#[test]
 fn own_command_moves_the_services_that_it_names() {
     let steps = "
         {step: upgrade all, command: ./deploy}
@@ -220,4 +189,40 @@ fn recreate_with_an_old_copy_of_the_code_is_a_weak_pass() {
     .kitchen("test --gate --destroy=always")
     .exits(10)
     .prints("its private copy is from before that file changed");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose")]
+    #[test]
+    fn images_of_both_releases_are_built_and_the_users_tag_stays() {
+        let steps = "
+        {step: exec app, command: test $BUILD = old}
+        upgrade app
+        {step: exec app, command: test $BUILD = new}";
+        let project = releases("", "", steps);
+        let tag = unique_name(&project);
+        let services =
+            format!("services: {{app: {{build: ., image: {tag}, stop_grace_period: 1s}}}}");
+        let write_dockerfile = |path: &str, word: &str| {
+            project.write(
+                path,
+                &format!("FROM banquet/busybox:1\nENV BUILD={word}\nCMD [\"sleep\", \"3600\"]\n"),
+            );
+        };
+        project.write("compose.yaml", &services);
+        project.write("old/compose.yaml", &services);
+        write_dockerfile("Dockerfile", "own");
+        compose(&project, &["build"]).unwrap();
+        let _removal = crate::compose::Cleanup(|| drop(ask_docker(&["rmi", &tag])));
+        write_dockerfile("Dockerfile", "new");
+        write_dockerfile("old/Dockerfile", "old");
+        project
+            .kitchen("test --gate")
+            .succeeds()
+            .prints("app changes: image");
+        assert!(ask_docker(&["inspect", &tag]).contains("BUILD=own"));
+        project.kitchen("gc --yes --all").succeeds();
+    }
 }

@@ -47,28 +47,6 @@ fn mounts_modes_and_platform_arguments_work() {
 
 #[needs("docker")]
 #[test]
-fn image_is_reused_and_a_rebuild_replaces_it() {
-    let lines = "ARG TARGETOS\nRUN cat /proc/sys/kernel/random/uuid >/id; echo for-$TARGETOS\n\
-                 FROM app\nRUN false";
-    let project = project("build_target: app, use_cache: false", lines, "true");
-    project.write(".dockerignore", "kitchen.yml\nhome\n");
-    for _ in 0..2 {
-        project.kitchen("test").succeeds().prints("for-linux");
-        assert_eq!(count_images(&project), 1);
-    }
-    let cached = project.read("kitchen.yml").replace("false", "true");
-    project.write("kitchen.yml", &cached);
-    project
-        .kitchen("test")
-        .succeeds()
-        .prints_no("building the image");
-    project.write("tool", "changed");
-    project.kitchen("gc --yes").succeeds();
-    assert_eq!(count_images(&project), 0);
-}
-
-#[needs("docker")]
-#[test]
 fn mistakes_in_the_file_are_not_retried() {
     for (lines, reason) in [
         ("RUN --mount=type=tmpfs,target=/a exit 7", "exit code: 7"),
@@ -94,5 +72,31 @@ fn heredoc_is_built_or_refused_by_an_old_engine() {
         ran.exits(3).complains("does not know heredocs");
     } else {
         ran.succeeds();
+    }
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker")]
+    #[test]
+    fn image_is_reused_and_a_rebuild_replaces_it() {
+        let lines = "ARG TARGETOS\nRUN cat /proc/sys/kernel/random/uuid >/id; echo for-$TARGETOS\n\
+                 FROM app\nRUN false";
+        let project = project("build_target: app, use_cache: false", lines, "true");
+        project.write(".dockerignore", "kitchen.yml\nhome\n");
+        for _ in 0..2 {
+            project.kitchen("test").succeeds().prints("for-linux");
+            assert_eq!(count_images(&project), 1);
+        }
+        let cached = project.read("kitchen.yml").replace("false", "true");
+        project.write("kitchen.yml", &cached);
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints_no("building the image");
+        project.write("tool", "changed");
+        project.kitchen("gc --yes").succeeds();
+        assert_eq!(count_images(&project), 0);
     }
 }

@@ -149,8 +149,8 @@ fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
 #[test]
 fn second_restart_under_a_network_fault_gives_a_warning() {
     let steps = "
-        {step: drop db, percent: 1}
-        {step: kill db, process: true, for: 4s}";
+        {step: drop db, percent: 1, accept_warnings: fault-not-observed}
+        {step: kill db, process: true, for: 4s, accept_warnings: fault-not-observed}";
     let warning = "db has restarted again during";
     let run = |failing_launch: u32| {
         let keys = format!(

@@ -198,36 +198,6 @@ explore: {rules: {recovers: 3s, rolls_back: false}}";
     project.kitchen("test --gate").succeeds();
 }
 
-/// Jenkins itself does not run here: this runs the script of the stage.
-#[needs("git", "sandbox", "xmllint")]
-#[test]
-fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
-    let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
-    let mut blocks = page.split("'''");
-    let script = blocks
-        .find(|block| block.contains("kitchen explore --upgrade-from"))
-        .unwrap();
-    let project = fixture().file(".gitignore", ".kitchen\n");
-    git(&project, "init -q");
-    let releases = ["v1/app", "app"].map(|directory| {
-        ["install", "store"].map(|name| (name, project.read(&format!("{directory}/{name}"))))
-    });
-    for (files, tag) in releases.iter().zip(["v1.0", "v2.0"]) {
-        for (name, text) in files {
-            project.write(&format!("app/{name}"), text);
-        }
-        for arguments in ["add .", "commit -qm next", &format!("tag {tag}")] {
-            git(&project, arguments);
-        }
-    }
-    let output = project.script_command(script).output().unwrap();
-    assert_eq!(output.status.code(), Some(10), "{output:?}");
-    let report = project.read("junit-upgrade.xml");
-    is_junit(&report);
-    assert!(report.contains("After the upgrade from v1.0"), "{report}");
-    assert!(project.has("report-upgrade.html"));
-}
-
 #[needs("sandbox")]
 #[test]
 fn secret_of_the_old_release_is_not_published() {
@@ -263,4 +233,38 @@ explore: {rules: {recovers: 1s}}"#;
         .env("KITCHEN_YAML", reproducer)
         .kitchen("test --destroy=always")
         .exits(10);
+}
+
+mod smoke {
+    use super::*;
+
+    /// Jenkins itself does not run here: this runs the script of the stage.
+    #[needs("git", "sandbox", "xmllint")]
+    #[test]
+    fn documented_pipeline_tests_the_upgrade_from_the_last_tag() {
+        let page = std::fs::read_to_string(repository().join("docs/guides/ci.md")).unwrap();
+        let mut blocks = page.split("'''");
+        let script = blocks
+            .find(|block| block.contains("kitchen explore --upgrade-from"))
+            .unwrap();
+        let project = fixture().file(".gitignore", ".kitchen\n");
+        git(&project, "init -q");
+        let releases = ["v1/app", "app"].map(|directory| {
+            ["install", "store"].map(|name| (name, project.read(&format!("{directory}/{name}"))))
+        });
+        for (files, tag) in releases.iter().zip(["v1.0", "v2.0"]) {
+            for (name, text) in files {
+                project.write(&format!("app/{name}"), text);
+            }
+            for arguments in ["add .", "commit -qm next", &format!("tag {tag}")] {
+                git(&project, arguments);
+            }
+        }
+        let output = project.script_command(script).output().unwrap();
+        assert_eq!(output.status.code(), Some(10), "{output:?}");
+        let report = project.read("junit-upgrade.xml");
+        is_junit(&report);
+        assert!(report.contains("After the upgrade from v1.0"), "{report}");
+        assert!(project.has("report-upgrade.html"));
+    }
 }

@@ -161,25 +161,6 @@ fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
 
 #[needs("time", "sandbox")]
 #[test]
-fn delay_of_one_direction_and_port_spares_the_others() {
-    let steps = [
-        step("{step: delay a > b, by: 5m, port: 7000}"),
-        connect("a", "b/7000", IS_SILENT),
-        connect("a", "b/7001", ANSWERS),
-        connect("a", "c/7000", ANSWERS),
-        exec("b", "bash -c 'echo back >/dev/udp/a/7000'"),
-        run_unnoticed("a", "grep back /tmp/received"),
-        step("reboot b"),
-        connect("a", "b/7000", IS_SILENT),
-        connect("a", "b/7001", REFUSES),
-    ];
-    create_cluster(SANDBOX, &steps)
-        .kitchen("test --destroy=always")
-        .succeeds();
-}
-
-#[needs("time", "sandbox")]
-#[test]
 fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
     let run = |port| {
         let steps = [
@@ -278,4 +259,27 @@ fn delay_that_begins_during_a_converge_is_healed() {
         connect("a", "b/7000", ANSWERS),
     ];
     create_cluster(SANDBOX, &steps).kitchen("test").succeeds();
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("time", "sandbox")]
+    #[test]
+    fn delay_of_one_direction_and_port_spares_the_others() {
+        let steps = [
+            step("{step: delay a > b, by: 5m, port: 7000}"),
+            connect("a", "b/7000", IS_SILENT),
+            connect("a", "b/7001", ANSWERS),
+            connect("a", "c/7000", ANSWERS),
+            exec("b", "bash -c 'echo back >/dev/udp/a/7000'"),
+            run_unnoticed("a", "grep back /tmp/received"),
+            step("reboot b"),
+            connect("a", "b/7000", IS_SILENT),
+            connect("a", "b/7001", REFUSES),
+        ];
+        create_cluster(SANDBOX, &steps)
+            .kitchen("test --destroy=always")
+            .succeeds();
+    }
 }

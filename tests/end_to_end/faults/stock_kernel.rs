@@ -1,14 +1,12 @@
 //! Sandboxes on Debian's kernel, which has netem, and can be given fewer modules.
 #![cfg(target_os = "linux")]
 
-use banquet_test_kit::needs;
-use banquet_test_kit::{kitchen_path, stock_kernel};
+use banquet_test_kit::{kitchen_path, needs, stock_kernel};
 
 const ROOT: u32 = 0;
 const NOBODY: u32 = 65534;
 
 const CLUSTER: &str = "
-driver: sandbox
 provisioner: dummy
 platforms: [{name: host}]
 suites: [{name: app}, {name: db}]
@@ -22,7 +20,7 @@ multisuites:
 const BURST: &str = r#"
   - {step: drop app, percent: 30, for: 1ms}
   - {step: delay app, by: DELAY}
-  - {step: run, command: 'pgrep -f " hol[d] --project" | tee holders | xargs -r kill -STOP'}
+  - {step: run, command: '{ pgrep -f " hol[d] --project" || true; } | tee holders | xargs -r kill -STOP'}
   - step: exec app
     command: >-
       tc qdisc; perl -MSocket -e 'socket S, AF_INET, SOCK_DGRAM, 0;
@@ -45,7 +43,9 @@ fn test_cluster(user: u32, missing_modules: &[&str], steps: &str, exit_code: u8)
         [ $? = {exit_code} ]"#
     );
     let kitchen = kitchen_path().display().to_string();
-    let config = format!("{CLUSTER}{steps}");
+    // The guest's root is an overlay, so `host` would make root search all of this machine for private files.
+    let rootfs = if user == ROOT { "/" } else { "host" };
+    let config = format!("driver: {{name: sandbox, rootfs: {rootfs}}}{CLUSTER}{steps}");
     stock_kernel::run(&["sh", "-c", &script, &kitchen, &config], missing_modules)
 }
 

@@ -30,28 +30,6 @@ fn assert_shows(printed: &str, output: &Block) {
     }
 }
 
-#[needs("python3", "sandbox", "user-sandbox")]
-#[test]
-fn first_example_finds_its_bug_and_passes_with_the_fix() {
-    let (example, output) = find_example("multisuites:");
-    // The sandboxes of an ordinary user have no route from the workstation.
-    let project = |config: &str| {
-        Project::new()
-            .file("kitchen.yml", config)
-            .as_ordinary_user()
-    };
-
-    let failed = project(&example.text).kitchen("test").exits(10);
-    assert_shows(&format!("{}{}", failed.out, failed.err), &output);
-
-    let bug = "/srv/web.lock";
-    let fix = "/run/web.lock";
-    assert!(text(Path::new("README.md")).contains(&format!("`{bug}` to `{fix}`")));
-    project(&example.text.replace(bug, fix))
-        .kitchen("test --gate")
-        .succeeds();
-}
-
 #[needs("time", "sandbox", "user-sandbox")]
 #[test]
 fn explorations_find_their_bugs_without_root() {
@@ -62,5 +40,31 @@ fn explorations_find_their_bugs_without_root() {
         let project = Project::copy_of(fixture).as_ordinary_user();
         let failed = project.kitchen(arguments.trim()).exits(10);
         assert_shows(&format!("{}{}", failed.out, failed.err), &output);
+    }
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("python3", "sandbox", "user-sandbox")]
+    #[test]
+    fn first_example_finds_its_bug_and_passes_with_the_fix() {
+        let (example, output) = find_example("multisuites:");
+        // The sandboxes of an ordinary user have no route from the workstation.
+        let project = |config: &str| {
+            Project::new()
+                .file("kitchen.yml", config)
+                .as_ordinary_user()
+        };
+
+        let failed = project(&example.text).kitchen("test").exits(10);
+        assert_shows(&format!("{}{}", failed.out, failed.err), &output);
+
+        let bug = "/srv/web.lock";
+        let fix = "/run/web.lock";
+        assert!(text(Path::new("README.md")).contains(&format!("`{bug}` to `{fix}`")));
+        project(&example.text.replace(bug, fix))
+            .kitchen("test --gate")
+            .succeeds();
     }
 }

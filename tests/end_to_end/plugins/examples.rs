@@ -35,22 +35,6 @@ fn the_provisioner_in_shell_holds_to_the_contract() {
     check(&examples(), "provisioner", "make");
 }
 
-#[needs("python3", "make")]
-#[test]
-fn a_cluster_works_with_plugins_in_other_languages() {
-    let project = examples();
-    project
-        .kitchen("test --gate")
-        .succeeds()
-        .prints("web2/' page.in > index.html")
-        .prints("ok: test_site.Site.test_every_member_serves_its_page")
-        .prints_in_order(&["kill web1", "ok: test_failover.Failover.test_web1_is_gone"]);
-    project
-        .kitchen("gc")
-        .succeeds()
-        .prints("Nothing was left behind");
-}
-
 #[needs("python3")]
 #[test]
 fn wait_reaches_a_process_at_its_own_address() {
@@ -193,4 +177,24 @@ fn a_new_plugin_is_written_over_nothing_and_hidden_by_nothing() {
         .kitchen("plugin new driver ../lab")
         .exits(2)
         .complains("is no name");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("python3", "make")]
+    #[test]
+    fn a_cluster_works_with_plugins_in_other_languages() {
+        let project = examples();
+        project
+            .kitchen("test --gate")
+            .succeeds()
+            .prints("web2/' page.in > index.html")
+            .prints("ok: test_site.Site.test_every_member_serves_its_page")
+            .prints_in_order(&["kill web1", "ok: test_failover.Failover.test_web1_is_gone"]);
+        project
+            .kitchen("gc")
+            .succeeds()
+            .prints("Nothing was left behind");
+    }
 }

@@ -54,24 +54,6 @@ fn files_large_output_and_delegation_pass_through_the_transport() {
 
 #[needs("ansible", "root", "sandbox")]
 #[test]
-fn results_and_idempotence_are_per_member() {
-    let project = cluster("  - {step: converge db*, idempotent: true}\n");
-    let tasks = "  - block: [fail: {}]
-    rescue: [debug: {}]
-  - {name: drifts, debug: {}, changed_when: id == 'two'}
-";
-    let ran = project
-        .file("converge.yml", &play("db", tasks))
-        .kitchen("test --destroy=always");
-    let ran = ran.exits(11).complains("it changed: drifts");
-    let ran = ran
-        .prints("Finished converging <db1-host>")
-        .prints_no("Finished converging <db2-host>");
-    assert_eq!(ran.transcript().matches("PLAY RECAP").count(), 1);
-}
-
-#[needs("ansible", "root", "sandbox")]
-#[test]
 fn a_retry_runs_the_playbook_for_all_members() {
     let project = cluster("  - {step: converge db*, retries: 1}\n");
     let tasks = "  - raw: test -e /srv/tried || { touch /srv/tried; false; }
@@ -251,4 +233,26 @@ fn a_users_own_plugin_named_ansible_wins() {
         .kitchen("converge")
         .exits(3)
         .complains("kitchen-provisioner-ansible");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("ansible", "root", "sandbox")]
+    #[test]
+    fn results_and_idempotence_are_per_member() {
+        let project = cluster("  - {step: converge db*, idempotent: true}\n");
+        let tasks = "  - block: [fail: {}]
+    rescue: [debug: {}]
+  - {name: drifts, debug: {}, changed_when: id == 'two'}
+";
+        let ran = project
+            .file("converge.yml", &play("db", tasks))
+            .kitchen("test --destroy=always");
+        let ran = ran.exits(11).complains("it changed: drifts");
+        let ran = ran
+            .prints("Finished converging <db1-host>")
+            .prints_no("Finished converging <db2-host>");
+        assert_eq!(ran.transcript().matches("PLAY RECAP").count(), 1);
+    }
 }

@@ -45,7 +45,7 @@ fn a_member_is_found_before_it_has_converged_and_no_more_once_it_is_destroyed() 
     project.write(
         "kitchen.yml",
         &format!(
-            "{}  - converge web\n  - step: exec web\n    command: cat /srv/web/page\n    expect: {{contains: 'hello from shop at {{{{peers.db.address}}}}:'}}\n  - destroy db\n  - step: converge web\n    expect_failure: true\n",
+            "{}  - converge web\n  - step: exec web\n    command: cat /srv/web/page\n    expect: {{contains: 'hello from shop at {{{{peers.db.address}}}}:'}}\n  - destroy db\n  - step: converge web\n    expect_failure: true\n  accept_warnings: verifier-not-run\n",
             &text[..steps]
         ),
     );

@@ -71,8 +71,8 @@ fn a_label_does_not_lead_a_step_away_from_its_tests() {
     project.write("test/integration/app/bats/all.bats", holds);
     project
         .kitchen("verify")
-        .succeeds()
-        .prints("the tests in test/integration/web are not run");
+        .exits(3)
+        .complains("the tests in test/integration/web are not run");
     project.write(
         "kitchen.yml",
         &text.replace("name: web answers", "tests_dir: nowhere"),
@@ -80,25 +80,6 @@ fn a_label_does_not_lead_a_step_away_from_its_tests() {
     project.kitchen("verify").exits(3);
     project.kitchen("validate").exits(3).prints("tests_dir");
     project.kitchen("destroy").succeeds();
-}
-
-#[needs("bats", "sandbox")]
-#[test]
-fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
-    let project = Project::new().file("kitchen.yml", SANDBOX).file(
-        "test/integration/app/bats/names.bats",
-        "@test \"I am $KITCHEN_SUITE_NAME\" { [ \"$(hostname)\" = \"$KITCHEN_SUITE_NAME-host\" ]; }\n\
-         @test \"db resolves\" { getent hosts db; }\n",
-    );
-    project
-        .kitchen("test --destroy=never")
-        .succeeds()
-        .prints_in_order(&[
-            "[db-host] ok: I am db",
-            "[db-host] ok: db resolves",
-            "[web-host] ok: I am web",
-        ]);
-    project.kitchen("doctor").succeeds();
 }
 
 /// The suite `a` has the test `own` and one in a subdirectory, and the helpers have one that fails.
@@ -210,7 +191,8 @@ fn a_cluster_is_checked_over_ssh_by_the_tools_that_people_use() {
 #[needs("docker-tests")]
 #[test]
 fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
-    let step = "  - {step: verify db, name: hangs, timeout: 8s}\n";
+    let step =
+        "  - {step: verify db, name: hangs, timeout: 8s}\n  accept_warnings: tests-not-run\n";
     let kitchen = std::fs::read_to_string("fixtures/verifiers/kitchen.yml").expect("the fixture");
     let (head, _) = kitchen.split_once("  - concurrent:").expect("the steps");
     let project = Project::copy_of("fixtures/verifiers");
@@ -321,4 +303,27 @@ fn inspec_and_goss_are_run_as_they_would_be_with_stand_ins_in_their_places() {
     assert_eq!(options["sudo"], true);
     let peer = seen["inputs"][0]["peer"].as_str().expect("an address");
     assert!(peer.parse::<std::net::IpAddr>().is_ok(), "{peer}");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("bats", "sandbox")]
+    #[test]
+    fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
+        let project = Project::new().file("kitchen.yml", SANDBOX).file(
+        "test/integration/app/bats/names.bats",
+        "@test \"I am $KITCHEN_SUITE_NAME\" { [ \"$(hostname)\" = \"$KITCHEN_SUITE_NAME-host\" ]; }\n\
+         @test \"db resolves\" { getent hosts db; }\n",
+    );
+        project
+            .kitchen("test --destroy=never")
+            .succeeds()
+            .prints_in_order(&[
+                "[db-host] ok: I am db",
+                "[db-host] ok: db resolves",
+                "[web-host] ok: I am web",
+            ]);
+        project.kitchen("doctor").succeeds();
+    }
 }

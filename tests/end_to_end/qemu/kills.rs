@@ -6,11 +6,11 @@ use super::{assert_nothing_is_left, pair};
 use crate::support::needs;
 
 const STEPS: &str = "
-{step: partition a | b, for: 100ms}
-{step: pause a, for: 100ms}
+{step: partition a | b, for: 100ms, accept_warnings: fault-not-observed}
+{step: pause a, for: 100ms, accept_warnings: fault-not-observed}
 snapshot first
 restore first
-kill b";
+{step: kill b, accept_warnings: fault-not-observed}";
 
 /// `BANQUET_QEMU_KILLS` sets the number of kills, which are spread evenly over a test. Every fourth one
 /// begins without cached boots, and every third one loses `.kitchen` too.

@@ -47,13 +47,12 @@ multisuites:
 #[needs("time")]
 #[test]
 fn gate_applies_to_every_command_with_checks() {
-    let config = local_config(
-        "{step: wait db, command: 'false; test -d /', timeout: 3s}, converge db, verify db",
-    );
-    let project = Project::new().file(
-        "kitchen.yml",
-        &config.replace("command: test -d /", "command: 'false; test -d /'"),
-    );
+    // Every first attempt fails, and a flaky pass fails only a gate.
+    let flaky = "command: 'rmdir once || ! mkdir once'";
+    let config = local_config("{step: converge db, retries: 1}, {step: verify db, retries: 1}")
+        .replace("command: echo", flaky)
+        .replace("command: test -d /", flaky);
+    let project = Project::new().file("kitchen.yml", &config);
     let server = Server::start(&project, "");
     for command in ["converge", "verify", "test"] {
         for (gate, status) in [(true, "failed"), (false, "passed")] {

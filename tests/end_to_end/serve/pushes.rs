@@ -26,22 +26,6 @@ fn approve(hosting: &Hosting, run: &str) {
 
 #[needs("git")]
 #[test]
-fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
-    let mut hosting = github();
-    hosting.forge.script().is_git_down = true;
-    let commit = hosting.commit("good");
-    let run = hosting.deliver(&commit);
-    let (_, status) = hosting.await_status(|it| says(&it["description"], "cannot fetch"));
-    assert_eq!(status["state"], "pending");
-    assert_eq!(hosting.deliver(&commit), run);
-    hosting.restart("TERM");
-    hosting.forge.script().is_git_down = false;
-    assert_eq!(hosting.result().1["state"], "success");
-    assert_eq!(hosting.server.await_end(&run)["error"], Value::Null);
-}
-
-#[needs("git")]
-#[test]
 fn refused_status_is_shown_and_sent_again() {
     let hosting = github();
     hosting.forge.script().refusals = vec!["401 Unauthorized"; 1000];
@@ -201,4 +185,24 @@ fn checkout_leaves_no_image() {
     assert_eq!(hosting.result().1["state"], "success");
     hosting.await_cleanup();
     assert_eq!(images(), 0);
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("git")]
+    #[test]
+    fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
+        let mut hosting = github();
+        hosting.forge.script().is_git_down = true;
+        let commit = hosting.commit("good");
+        let run = hosting.deliver(&commit);
+        let (_, status) = hosting.await_status(|it| says(&it["description"], "cannot fetch"));
+        assert_eq!(status["state"], "pending");
+        assert_eq!(hosting.deliver(&commit), run);
+        hosting.restart("TERM");
+        hosting.forge.script().is_git_down = false;
+        assert_eq!(hosting.result().1["state"], "success");
+        assert_eq!(hosting.server.await_end(&run)["error"], Value::Null);
+    }
 }

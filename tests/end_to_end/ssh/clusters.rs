@@ -58,12 +58,12 @@ fn a_reboot_in_the_middle_of_a_converge_is_survived() {
     let suite = "  provisioner:\n    name: shell\n    retry_on_exit_code: [35]\n    \
                  wait_for_retry: 0.01\n    command: >-\n      \
                  test -f ~/rebooted && exit 0; touch ~/rebooted; echo reboots now; exec sleep 600";
-    let project = project(
-        SSHD,
-        "",
-        suite,
-        &["converge web", "{step: exec web, command: id -un}"],
-    );
+    // A container cannot reboot itself, and the kitchen sees that the restart comes from outside.
+    let steps = [
+        "{step: converge web, accept_warnings: member-down}",
+        "{step: exec web, command: id -un}",
+    ];
+    let project = project(SSHD, "", suite, &steps);
     let test = project.start("test --destroy=always").until("reboots now");
     restart(&project);
     test.wait().succeeds().prints_in_order(&[

@@ -21,7 +21,7 @@ impl Cluster {
         if let Some(steps) = steps {
             text.replace_range(
                 text.find("  steps:\n").unwrap()..,
-                &format!("  steps:{steps}"),
+                &format!("  accept_warnings: verifier-not-run\n  steps:{steps}"),
             );
         }
         let project = offline(project.file("kitchen.yml", &text));

@@ -131,9 +131,9 @@ fn a_server_that_answers_429_is_asked_again() {
 #[test]
 fn the_job_of_the_page_gates_a_release() {
     let kubernetes = shared();
-    let project = Project::new(kubernetes)
-        .with("")
-        .steps("converge db, verify db, {step: exec web, command: ping -c 1 db}");
+    let project = Project::new(kubernetes).with("").steps(
+        "converge db, {step: verify db, command: 'true'}, {step: exec web, command: ping -c 1 db}",
+    );
     project.apply(&block("plugins/kubernetes/README.md", "apiVersion: v1"));
     project.write(
         "kitchen.local.yml",

@@ -88,21 +88,20 @@ impl Project {
     #[must_use]
     pub fn with(self, driver: &str) -> Self {
         self.write("kitchen.local.yml", &format!("driver: {{{driver}}}"));
-        self.configure("suites: [{name: db}]");
+        self.configure("verifier: {name: shell, command: 'true'}\nsuites: [{name: db}]");
         self
     }
 
     /// The cluster `app-pod` of `db` and `web`, with these steps.
     #[must_use]
     pub fn steps(self, steps: &str) -> Self {
-        self.configure(&format!("suites: [{{name: db}}, {{name: web}}]\nmultisuites:\n- name: app\n  steps: [{steps}, {{step: exec web, command: 'true'}}]"));
+        self.configure(&format!("verifier: shell\nsuites: [{{name: db}}, {{name: web}}]\nmultisuites:\n- name: app\n  steps: [{steps}, {{step: exec web, command: 'true'}}]"));
         self
     }
 
     fn configure(&self, rest: &str) {
-        let plugins =
-            "provisioner: {name: shell, command: 'true'}\nverifier: {name: shell, command: 'true'}";
-        self.write("kitchen.yml", &format!("driver: {{name: kubernetes, image: '{BUSYBOX}'}}\n{plugins}\nplatforms: [{{name: pod}}]\n{rest}\n"));
+        let provisioner = "provisioner: {name: shell, command: 'true'}";
+        self.write("kitchen.yml", &format!("driver: {{name: kubernetes, image: '{BUSYBOX}'}}\n{provisioner}\nplatforms: [{{name: pod}}]\n{rest}\n"));
     }
 
     pub fn path(&self, name: &str) -> PathBuf {

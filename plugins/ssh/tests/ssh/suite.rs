@@ -44,16 +44,20 @@ class H(s.BaseRequestHandler):\n def handle(self):\n  self.request.sendall(self.
 s.TCPServer.allow_reuse_address = True\n\
 s.TCPServer(('127.0.0.1', PORT), H).serve_forever()\n";
 
-#[needs("sshd")]
-#[tokio::test(flavor = "multi_thread")]
-async fn a_connection_holds_to_the_contract() {
-    let sshd = Sshd::start();
-    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = free.local_addr().unwrap().port();
-    drop(free);
-    let python = ECHO.replace("PORT", &port.to_string());
-    let subject = Subject::new(Given, Ssh::default())
-        .transport_settings(sshd.settings())
-        .listen(port, format!("exec python3 -c \"{python}\""));
-    conformance::connection(&subject).await;
+mod smoke {
+    use super::*;
+
+    #[needs("sshd")]
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_connection_holds_to_the_contract() {
+        let sshd = Sshd::start();
+        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = free.local_addr().unwrap().port();
+        drop(free);
+        let python = ECHO.replace("PORT", &port.to_string());
+        let subject = Subject::new(Given, Ssh::default())
+            .transport_settings(sshd.settings())
+            .listen(port, format!("exec python3 -c \"{python}\""));
+        conformance::connection(&subject).await;
+    }
 }

@@ -85,7 +85,7 @@ pub fn fault_step(driver: Driver, index: u32) -> String {
             "partition a | b c",
             "{step: kill b, silent: true, for: 50ms}",
         ),
-        (DELAY, "recreate b"),
+        (DELAY, "{step: recreate b, anonymous_volumes: keep}"),
         (
             "reset a | b",
             "{step: kill b, silent: true, new_address: true, for: 50ms}",
@@ -96,7 +96,10 @@ pub fn fault_step(driver: Driver, index: u32) -> String {
             &format!("[{DELAY}, {DUPLICATE}, reset b | c, partition a | c]"),
             "sleep 50ms",
         ),
-        ("partition b | c", "recreate a b"),
+        (
+            "partition b | c",
+            "{step: recreate a b, anonymous_volumes: keep}",
+        ),
     ];
     let (network, inner) = steps[index as usize % steps.len()];
     format!("{{during: {network}, steps: [{inner}]}}")

@@ -9,7 +9,15 @@ use crate::place::Place;
 
 /// What stays in `.kitchen` on purpose: what was said, what was locked, who we are. The other
 /// directories stay empty.
-const KEPT: [&str; 6] = ["logs", "runs", "bin", "locks", "project", "plugins.json"];
+const KEPT: [&str; 7] = [
+    ".gitignore",
+    "logs",
+    "runs",
+    "bin",
+    "locks",
+    "project",
+    "plugins.json",
+];
 
 /// Any command caches the list of services, even `list`.
 fn is_service_cache(path: &Path) -> bool {

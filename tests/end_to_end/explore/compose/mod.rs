@@ -26,38 +26,6 @@ fn project(port: u16) -> Project {
 
 #[needs("compose", "curl")]
 #[test]
-fn reproducer_passes_once_the_service_has_a_restart_policy() {
-    let port = free_port();
-    let project = project(port).script(
-        "seed",
-        "#!/bin/sh\n$COMPOSE exec -T web touch /www/seeded\n",
-    );
-    let ran = project.kitchen(&format!("explore --prepare ./seed --url http://localhost:{port}/seeded -c 2 --fail-fast --format json"));
-    let results: Value = serde_json::from_str(&ran.exits(10).complains("run in turn").out).unwrap();
-    let finding = &results["findings"][0];
-    assert_eq!(
-        json!([finding["rule"], finding["members"]]),
-        json!(["returns", ["web", "worker"]])
-    );
-    assert!(
-        finding["logs"].to_string().contains("worker | giving up"),
-        "{finding}"
-    );
-    assert_eq!(results["not_covered"]["finished_jobs"], json!(["job"]));
-    assert!(!project.has("www/seeded"));
-    assert_nothing_is_left(&project);
-
-    let project = project.env("KITCHEN_YAML", finding["reproducer"].as_str().unwrap());
-    project.kitchen("test --destroy=always").exits(10);
-    project.write(
-        "compose.override.yaml",
-        "services: {worker: {restart: always}}",
-    );
-    project.kitchen("test").succeeds();
-}
-
-#[needs("compose", "curl")]
-#[test]
 fn lost_data_is_not_blamed_on_a_finished_job() {
     let port = free_port();
     let config = format!(
@@ -298,4 +266,41 @@ curl -fsS \"$url?install\" >>installations
         .kitchen("gc")
         .succeeds()
         .prints("Nothing was left behind");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose", "curl")]
+    #[test]
+    fn reproducer_passes_once_the_service_has_a_restart_policy() {
+        let port = free_port();
+        let project = project(port).script(
+            "seed",
+            "#!/bin/sh\n$COMPOSE exec -T web touch /www/seeded\n",
+        );
+        let ran = project.kitchen(&format!("explore --prepare ./seed --url http://localhost:{port}/seeded -c 2 --fail-fast --format json"));
+        let results: Value =
+            serde_json::from_str(&ran.exits(10).complains("run in turn").out).unwrap();
+        let finding = &results["findings"][0];
+        assert_eq!(
+            json!([finding["rule"], finding["members"]]),
+            json!(["returns", ["web", "worker"]])
+        );
+        assert!(
+            finding["logs"].to_string().contains("worker | giving up"),
+            "{finding}"
+        );
+        assert_eq!(results["not_covered"]["finished_jobs"], json!(["job"]));
+        assert!(!project.has("www/seeded"));
+        assert_nothing_is_left(&project);
+
+        let project = project.env("KITCHEN_YAML", finding["reproducer"].as_str().unwrap());
+        project.kitchen("test --destroy=always").exits(10);
+        project.write(
+            "compose.override.yaml",
+            "services: {worker: {restart: always}}",
+        );
+        project.kitchen("test").succeeds();
+    }
 }

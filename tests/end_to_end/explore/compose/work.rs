@@ -141,22 +141,6 @@ fn volume_in_memory_keeps_its_data_and_is_freed_while_its_service_is_off() {
 
 #[needs("compose", "curl")]
 #[test]
-fn job_is_killed_between_two_requests() {
-    let steps = "{step: upgrade job, to: ID=7, interrupt_jobs: 1m}
-                 {step: exec bank, command: 'test $(grep -c 7 /data/ids) = 3'}";
-    let job = "services: {job: {image: 'banquet/busybox:1', dns: 127.0.0.1, depends_on: [bank], command: \
-               \"sh -c 'until wget -qO- bank/cgi-bin/charge?${ID:-1}; do sleep 1; done; wget -qO- bank/cgi-bin/list'\"}, \
-               shop: {depends_on: {job: {condition: service_completed_successfully}}}}";
-    let project = project("", APPEND, steps).file("compose.override.yaml", job);
-    project
-        .kitchen("test")
-        .succeeds()
-        .prints("2 of the kills came at a reply");
-    assert_nothing_is_left(&project);
-}
-
-#[needs("compose", "curl")]
-#[test]
 fn writers_show_work_that_an_upgrade_loses() {
     let project = project("", APPEND_ONCE, "wait all")
         .file(
@@ -172,4 +156,24 @@ fn writers_show_work_that_an_upgrade_loses() {
         .wait_while_it_prints();
     ran.exits(10)
         .prints("Finding (keeps): After the upgrade from VERSION=1");
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("compose", "curl")]
+    #[test]
+    fn job_is_killed_between_two_requests() {
+        let steps = "{step: upgrade job, to: ID=7, interrupt_jobs: 1m}
+                 {step: exec bank, command: 'test $(grep -c 7 /data/ids) = 3'}";
+        let job = "services: {job: {image: 'banquet/busybox:1', dns: 127.0.0.1, depends_on: [bank], command: \
+               \"sh -c 'until wget -qO- bank/cgi-bin/charge?${ID:-1}; do sleep 1; done; wget -qO- bank/cgi-bin/list'\"}, \
+               shop: {depends_on: {job: {condition: service_completed_successfully}}}}";
+        let project = project("", APPEND, steps).file("compose.override.yaml", job);
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints("2 of the kills came at a reply");
+        assert_nothing_is_left(&project);
+    }
 }

@@ -6,32 +6,6 @@ use crate::support::needs;
 
 const SERVICE: &str = "process: 'tail -f', start: 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid', ready: {command: 'grep -q tail /proc/$(cat /pid)/comm'}";
 
-#[needs("docker", "sandbox")]
-#[test]
-fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
-    let steps = "
-        reboot a
-        {step: pause a, process: true}
-        {step: exec a, command: 'grep stopped /proc/$(cat /pid)/status'}
-        resume a
-        {step: exec a, command: '! grep stopped /proc/$(cat /pid)/status && cp /pid /old'}
-        {step: kill a, process: tail, signal: TERM}
-        {step: exec a, command: '! grep tail /proc/$(cat /pid)/cmdline'}
-        heal
-        {step: exec a, command: '! cmp /pid /old'}
-        {step: stress a, cpu: 1, memory: 30MB}
-        {step: exec a, command: 'grep -sE \"VmRSS:.* (29|3.)... kB\" /proc/*/status | grep .'}
-        heal a
-        {step: wait a, command: '! grep -sx dd /proc/*/comm | grep .'}
-        {step: kill b, process: 'sh|kitchen|init'}";
-    for driver in ["sandbox", DOCKER] {
-        trio(&format!("driver: {driver}"), SERVICE, steps)
-            .kitchen(TEST)
-            .exits(10)
-            .complains("b-p: exit code 1: no process matches `sh|");
-    }
-}
-
 #[needs("docker-stores")]
 #[test]
 fn the_disk_and_the_clock_of_the_host_are_left_alone() {
@@ -178,5 +152,35 @@ fn fault_that_cannot_be_set_is_not_a_failed_test() {
         ("{step: kill a, process: absent}", 10),
     ] {
         trio(&top, "", step).kitchen(TEST).exits(code);
+    }
+}
+
+mod smoke {
+    use super::*;
+
+    #[needs("docker", "sandbox")]
+    #[test]
+    fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
+        let steps = "
+        reboot a
+        {step: pause a, process: true}
+        {step: exec a, command: 'grep stopped /proc/$(cat /pid)/status'}
+        resume a
+        {step: exec a, command: '! grep stopped /proc/$(cat /pid)/status && cp /pid /old'}
+        {step: kill a, process: tail, signal: TERM}
+        {step: exec a, command: '! grep tail /proc/$(cat /pid)/cmdline'}
+        heal
+        {step: exec a, command: '! cmp /pid /old'}
+        {step: stress a, cpu: 1, memory: 30MB}
+        {step: exec a, command: 'grep -sE \"VmRSS:.* (29|3.)... kB\" /proc/*/status | grep .'}
+        heal a
+        {step: wait a, command: '! grep -sx dd /proc/*/comm | grep .'}
+        {step: kill b, process: 'sh|kitchen|init'}";
+        for driver in ["sandbox", DOCKER] {
+            trio(&format!("driver: {driver}"), SERVICE, steps)
+                .kitchen(TEST)
+                .exits(10)
+                .complains("b-p: exit code 1: no process matches `sh|");
+        }
     }
 }
