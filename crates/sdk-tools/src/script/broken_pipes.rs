@@ -1,7 +1,7 @@
 //! Keeps `pipefail` from blaming a writer whose reader has seen enough, as in `… | grep -q`, and
 //! from changing the answer of a condition.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use super::lexer::{self, Command};
 
@@ -13,7 +13,8 @@ const OPEN_WITH_STATUS: &str =
 
 /// The part of these that lets every other failure count.
 const ONLY_BROKEN_PIPE: &str = "[ $? != 141 ] || ";
-const CONDITION_WORDS: [&str; 5] = ["!", "if", "elif", "while", "until"];
+const BEFORE_CONDITION: [&str; 4] = ["if", "elif", "while", "until"];
+const AFTER_CONDITION: [&str; 2] = ["then", "do"];
 
 /// `code` with each writer of a pipe in a subshell that succeeds if the pipe breaks. In a condition it
 /// always succeeds, or `! ./job | grep ERROR` would pass because the job fails. Lines keep their numbers.
@@ -32,13 +33,16 @@ pub(crate) fn allow_broken_pipes(code: &str) -> String {
         " ) ) "
     };
     let mut insertions = Vec::new();
+    let borders = find_borders_of_conditions(&parsed.commands);
     // The positions of the `|` in conditions.
     let mut pipes_of_conditions = HashSet::new();
     for writer in &parsed.pipe_writers {
         let text = &code[writer.clone()];
         let before = code[..writer.start].trim_end();
         let word = before.rsplit([' ', '\t', '\n', ';', '(', '&', '|']).next();
-        let is_condition = word.is_some_and(|word| CONDITION_WORDS.contains(&word))
+        let border = borders.range(..writer.start).next_back();
+        let is_condition = border.is_some_and(|(_, begins)| *begins)
+            || word.is_some_and(|word| word == "!" || BEFORE_CONDITION.contains(&word))
             || pipes_of_conditions.contains(&before.len().saturating_sub(1));
         if is_condition {
             pipes_of_conditions.extend(
@@ -67,6 +71,25 @@ pub(crate) fn allow_broken_pipes(code: &str) -> String {
         changed.insert_str(*offset, text);
     }
     changed
+}
+
+/// The positions at which the condition of an `if` or a loop begins (`true`) or ends.
+fn find_borders_of_conditions(commands: &[Command]) -> BTreeMap<usize, bool> {
+    let mut borders = BTreeMap::new();
+    for command in commands.iter().filter(|command| !command.is_array) {
+        let mut is_first = true;
+        for word in &command.words {
+            let text = word.value.as_str();
+            if is_first && BEFORE_CONDITION.contains(&text) {
+                borders.insert(word.span.start, true);
+            } else if AFTER_CONDITION.contains(&text) {
+                borders.insert(word.span.start, false);
+            } else {
+                is_first &= matches!(text, "!" | "{" | "else");
+            }
+        }
+    }
+    borders
 }
 
 fn stops_reading_early(command: &Command) -> bool {
