@@ -135,7 +135,10 @@ impl Relay {
         }
         let client_upgrade = hyper::upgrade::on(&mut request);
         let (mut head, body) = request.into_parts();
-        let mut upstream = self.take_upstream().await?;
+        let mut upstream = match self.take_upstream().await {
+            Ok(upstream) => upstream,
+            Err(error) => return deny_after(body, error.into()).await,
+        };
         let rules = Rules::new(&self.cluster, &upstream.engine);
         let body = if route.has_body() {
             let mut content = read_json(body).await?;
@@ -146,8 +149,7 @@ impl Relay {
         } else {
             let review = rules.review(&route, &mut head.uri, &mut Value::Null).await;
             if let Err(denial) = review {
-                discard(body).await;
-                return Err(denial);
+                return deny_after(body, denial).await;
             }
             Either::Left(body)
         };
@@ -192,9 +194,10 @@ impl Relay {
     }
 }
 
-/// If the connection closed while a client was still writing, it would report that instead of the refusal.
-async fn discard(mut body: Incoming) {
+/// If the connection closed while a client was still writing, it would report that instead of the reason.
+async fn deny_after(mut body: Incoming, denial: Denial) -> Result<Response<Body>, Denial> {
     while let Some(Ok(_)) = body.frame().await {}
+    Err(denial)
 }
 
 async fn read_json(body: Incoming) -> Result<Value, Error> {
