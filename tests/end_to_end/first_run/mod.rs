@@ -1,4 +1,4 @@
-//! What a new user meets: restricted systems, missing tools, hints and cancelled jobs.
+//! A new user's first run: restricted systems, missing tools, hints and cancelled jobs.
 
 mod cancelled_jobs;
 mod engine_answers;

@@ -1,4 +1,4 @@
-//! What a sandbox keeps from its processes, and what it gives to an ordinary user.
+//! The boot and the isolation of sandboxes, also for an ordinary user.
 #![cfg(target_os = "linux")]
 
 mod boot;

@@ -35,6 +35,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "ansible" => check_command("ansible-playbook", &["--version"]),
         "buildx" => check_command("docker", &["buildx", "version"]),
         "chromium" => crate::chromium::is_there(),
+        "iptables" => check_script("iptables -V && ip6tables -V && ip -V"),
         "netem" => check_fixture("tests/kit/has-netem", &[]),
         "nextest" => check_command("cargo", &["nextest", "--version"]),
         "nftables" => check_script("nft --version && ip -V"),
@@ -71,7 +72,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "kubernetes" => check_fixture("fixtures/kubernetes/cluster", &["programs"]),
         "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
         "sshd" => sshd::check_programs(),
-        "winrm" => check_program("pwsh"),
+        "winrm" => check_script(r#""${BANQUET_WINRM:-python3}" -c 'import spnego, winrm'"#)
+            .and_then(|()| check_program("pwsh")),
         "moto" => check_script(r#""${BANQUET_MOTO:-python3}" -c 'import moto'"#),
 
         "corpus" | "compose-corpus" => check_variable(&corpus_variable(need)),
@@ -92,6 +94,7 @@ fn check_script(script: &str) -> Result<(), String> {
     check_command("sh", &["-c", script])
 }
 
+/// Unlike `check_command`, this keeps the home directory, in whose cache a fixture has its programs.
 fn check_fixture(path: &str, arguments: &[&str]) -> Result<(), String> {
     let mut command = Command::new(repository().join(path));
     match command.args(arguments).output() {
