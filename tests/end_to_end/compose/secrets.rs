@@ -152,7 +152,8 @@ fn kitchen_directory_stays_out_of_images() {
             "Dockerfile",
             "FROM banquet/busybox:1\nCOPY . /app\nCMD [\"sleep\", \"300\"]\n",
         )
-        .file(".dockerignore", ".git\n.env\n")
+        // Buildx notes each build in the home directory, which is a part of the project here.
+        .file(".dockerignore", ".git\n.env\nhome\n")
         .file(".gitignore", ".env\n")
         .file(".env", "TOKEN=hidden-value\n");
     let run = |script: &str| {
