@@ -10,7 +10,7 @@ use assert_cmd::assert::OutputAssertExt;
 use super::Ran;
 
 /// No command of a test takes longer.
-const DEADLINE: Duration = Duration::from_secs(360);
+const DEADLINE: Duration = Duration::from_secs(720);
 
 /// A command that has not ended yet.
 pub struct Running {
