@@ -29,8 +29,7 @@ pub fn available() -> Result<(), String> {
 pub fn measure(table: &mut Table, runs: usize) {
     let driver = format!(
         "driver: {{name: docker, image: '{IMAGE}', pull: never}}\n\
-         provisioner: {{name: shell, command: 'echo converged'}}\n\
-         verifier: {{name: shell, remote_exec: true, command: hostname}}"
+         provisioner: {{name: shell, command: 'echo converged'}}"
     );
     let ten = project::cluster(&driver, 10, "converge {}");
     let created = pair(runs, || create_ten(&ten), run_ten);

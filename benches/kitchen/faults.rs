@@ -16,6 +16,7 @@ provisioner: {name: shell, command: 'true'}
 suites: [{name: a}, {name: b}, {name: c}]
 multisuites:
 - name: bench
+  accept_warnings: [fault-not-observed]
   steps:
   - converge a
   - converge b

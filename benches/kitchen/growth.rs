@@ -11,7 +11,7 @@ const LINEAR_RATIO: f64 = 15.0;
 pub fn chaos_schedule(table: &mut Table, runs: usize, faults: usize) {
     let [large, small] = [faults, faults / 10].map(|seconds| {
         project::with_config(&format!(
-            "platforms: [{{name: p}}]\nsuites: [{{name: a}}, {{name: b}}]\nmultisuites:\n\
+            "driver: dummy\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}, {{name: b}}]\nmultisuites:\n\
              - name: app\n  steps:\n  - converge a\n  - converge b\n  \
              - chaos: {{faults: [kill], every: 1s, for: {seconds}s}}\n"
         ))

@@ -10,7 +10,7 @@ use crate::project::{self, names};
 pub fn measure(table: &mut Table, runs: usize) {
     let matrix = format!("platforms:\n{}suites:\n{}", names("p", 10), names("s", 10));
     let steps: String = (1..=10).map(|n| format!("  - converge s{n}\n")).collect();
-    let clusters = format!("{matrix}multisuites:\n- name: all\n  steps:\n{steps}");
+    let clusters = format!("driver: dummy\n{matrix}multisuites:\n- name: all\n  steps:\n{steps}");
     let [hundred, clusters] = [matrix, clusters].map(|text| project::with_config(&text));
     let many = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",

@@ -21,6 +21,7 @@ const PARTITION: &str = "  - partition m1 | m2\n  - heal\n";
 const HEARTBEAT: &str = "
   - converge m1 m2 m3
   - heartbeat: {http: 'http://m1:8080/hostname', every: 5ms, count: 1000}
+  - verify m1 m2 m3
 ";
 
 fn project(steps: &str) -> Project {

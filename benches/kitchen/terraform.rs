@@ -36,7 +36,7 @@ pub fn measure(table: &mut Table, runs: usize) {
     let steps = text.find("  steps:").expect("the fixture has steps");
     text.replace_range(
         steps..,
-        "  steps: [{step: exec node1 node2 node3, command: hostname}]",
+        "  accept_warnings: [verifier-not-run]\n  steps: [{step: exec node1 node2 node3, command: hostname}]",
     );
     let what = "a module with 3 containers, and a command on each";
     compare(table, runs, what, cluster.file("kitchen.yml", &text));
