@@ -3,6 +3,7 @@
 
 mod anonymous_volumes;
 mod bad_input;
+mod builds;
 mod commands;
 mod configuration;
 mod corpus;

@@ -3,6 +3,7 @@
 //! A test must not run old code, so a service with `build` is always built, unless its `pull_policy`
 //! asks for the published image, and the engine has that and not just an earlier build.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::Value;
@@ -37,6 +38,20 @@ pub fn list_published(model: &Value) -> Vec<Published> {
     published.collect()
 }
 
+/// The tags that a build of `member` writes: its own, and those of the services that it has as contexts.
+pub fn list_written_tags<'a>(model: &'a Value, member: &'a str) -> BTreeSet<&'a str> {
+    let (mut tags, mut pending) = (BTreeSet::new(), vec![member]);
+    while let Some(name) = pending.pop() {
+        let service = &model["services"][name];
+        let image = service["image"].as_str().and_then(|it| it.rsplit_once(':'));
+        if service["build"].is_object() && image.is_some_and(|(_, tag)| tags.insert(tag)) {
+            let contexts = entries(&service["build"]["additional_contexts"]);
+            pending.extend(contexts.filter_map(|(_, it)| it.as_str()?.strip_prefix("service:")));
+        }
+    }
+    tags
+}
+
 fn has_dockerfile(build: &Value) -> bool {
     let context = unescape(build["context"].as_str().unwrap_or_default());
     let name = unescape(build["dockerfile"].as_str().unwrap_or("Dockerfile"));
@@ -64,5 +79,26 @@ impl Published {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn build_also_writes_the_tags_of_its_contexts() {
+        let built =
+            |image, contexts| json!({"image": image, "build": {"additional_contexts": contexts}});
+        let model = json!({"services": {
+            "app": built("own:app", json!({"a": "service:base", "b": "service:db", "c": "/data"})),
+            "base": built("own:base", json!({"cycle": "service:app"})),
+            "other": built("own:other", json!({})),
+            "db": {"image": "redis:7"},
+        }});
+        assert_eq!(list_written_tags(&model, "app"), ["app", "base"].into());
+        assert_eq!(list_written_tags(&model, "other"), ["other"].into());
     }
 }

@@ -37,6 +37,7 @@ use super::{host_ports, images, secrets};
 use crate::engine::client::{Engine, Engines};
 use crate::helper::Helpers;
 use crate::images::pull::is_published;
+use crate::images::turn;
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 
@@ -306,6 +307,12 @@ impl Stack<'_> {
         for member in members {
             let service = &model["services"][member];
             if service["build"].is_object() && images.insert(service["image"].as_str()) {
+                // Clusters share their images, and the containerd store fails one of two builds that write
+                // a tag at once. The tags are sorted, so no two builds wait for each other.
+                let mut turns = Vec::new();
+                for tag in images::list_written_tags(model, member) {
+                    turns.push(turn::take(self.cx, tag).await?);
+                }
                 self.cx
                     .note(format!("building the image of {member}"))
                     .await;
