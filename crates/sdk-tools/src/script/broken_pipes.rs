@@ -16,6 +16,9 @@ const ONLY_BROKEN_PIPE: &str = "[ $? != 141 ] || ";
 const BEFORE_CONDITION: [&str; 4] = ["if", "elif", "while", "until"];
 const AFTER_CONDITION: [&str; 2] = ["then", "do"];
 
+/// The end of a list is sought within this many words and operators after a pipe.
+const MAX_LIST_LENGTH: usize = 500;
+
 /// `code` with each writer of a pipe in a subshell that succeeds if the pipe breaks. In a condition it
 /// always succeeds, or `! ./job | grep ERROR` would pass because the job fails. Lines keep their numbers.
 pub(crate) fn allow_broken_pipes(code: &str) -> String {
@@ -34,6 +37,11 @@ pub(crate) fn allow_broken_pipes(code: &str) -> String {
     };
     let mut insertions = Vec::new();
     let borders = find_borders_of_conditions(&parsed.commands);
+    let tokens: Vec<&str> = parsed
+        .tokens
+        .iter()
+        .map(|span| code.get(span.clone()).unwrap_or_default())
+        .collect();
     // The positions of the `|` in conditions.
     let mut pipes_of_conditions = HashSet::new();
     for writer in &parsed.pipe_writers {
@@ -41,9 +49,11 @@ pub(crate) fn allow_broken_pipes(code: &str) -> String {
         let before = code[..writer.start].trim_end();
         let word = before.rsplit([' ', '\t', '\n', ';', '(', '&', '|']).next();
         let border = borders.range(..writer.start).next_back();
+        let pipe = parsed.tokens.partition_point(|it| it.start < writer.end);
         let is_condition = border.is_some_and(|(_, begins)| *begins)
             || word.is_some_and(|word| word == "!" || BEFORE_CONDITION.contains(&word))
-            || pipes_of_conditions.contains(&before.len().saturating_sub(1));
+            || pipes_of_conditions.contains(&before.len().saturating_sub(1))
+            || leads_to_failure(&tokens[pipe..]);
         if is_condition {
             pipes_of_conditions.extend(
                 code[writer.end..]
@@ -90,6 +100,39 @@ fn find_borders_of_conditions(commands: &[Command]) -> BTreeMap<usize, bool> {
         }
     }
     borders
+}
+
+/// Whether `tokens` begin like `| grep ERROR && { echo found; exit 1; }`. Such a list never succeeds, so
+/// no failure is lost if its pipe is a condition.
+fn leads_to_failure(tokens: &[&str]) -> bool {
+    let list = take_and_list(tokens);
+    let last_command = list
+        .rsplit(|token| ["&&", ";", "\n", "{", "}", "(", ")"].contains(token))
+        .find(|words| !words.is_empty());
+    let fails = match last_command {
+        Some(["exit" | "return", code]) => code.parse().is_ok_and(|code: u8| code != 0),
+        Some(["false" | "fail" | "die", ..]) => true,
+        _ => false,
+    };
+    fails && list.first() == Some(&"|") && list.contains(&"&&") && !list.contains(&"||")
+}
+
+/// The first `tokens`, as far as only `|` and `&&` join their commands and groups.
+fn take_and_list<'a>(tokens: &'a [&'a str]) -> &'a [&'a str] {
+    let mut depth = 0;
+    let mut is_continued = false;
+    for (index, token) in tokens.iter().enumerate() {
+        match *token {
+            _ if index == MAX_LIST_LENGTH => return &[],
+            "\n" if is_continued => continue,
+            "{" | "(" => depth += 1,
+            "}" | ")" if depth > 0 => depth -= 1,
+            ";" | ";;" | "\n" | "&" | "||" | "}" | ")" if depth == 0 => return &tokens[..index],
+            _ => {}
+        }
+        is_continued = matches!(*token, "&&" | "|");
+    }
+    tokens
 }
 
 fn stops_reading_early(command: &Command) -> bool {
