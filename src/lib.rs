@@ -2,13 +2,9 @@
 //! ([`registry`]) and makes events into what a person reads ([`report`]).
 
 pub mod cli;
-mod deprecated;
 pub mod registry;
 pub mod report;
 mod serve;
-
-#[expect(deprecated)]
-pub use deprecated::{config, leftovers, matrix, plan, run, state};
 
 /// The version of Test Kitchen whose files, commands and output this program has. It stands wherever
 /// Test Kitchen prints its own; this program's version stands beside it or in records.

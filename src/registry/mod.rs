@@ -1,7 +1,6 @@
 //! The plugins of this build.
 
 mod builtin;
-mod deprecated;
 mod optional;
 #[cfg(test)]
 mod tests;
@@ -9,5 +8,3 @@ mod unavailable;
 
 pub use banquet_core::registry::Unknown;
 pub use builtin::{builtin, of_project};
-#[expect(deprecated)]
-pub use deprecated::Registry;

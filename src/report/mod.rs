@@ -64,10 +64,6 @@ pub use text::{capital, minutes, safe};
 use verdict::Verdict;
 use verdict::progress::Progress;
 
-/// The former name of [`Replay`].
-#[deprecated(since = "0.2.0", note = "use `Replay`")]
-pub type Told = Replay;
-
 /// How a run is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {

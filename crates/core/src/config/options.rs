@@ -28,15 +28,6 @@ pub struct LoadOptions {
 }
 
 impl LoadOptions {
-    /// As [`LoadOptions::new`], with the environment of this process.
-    #[deprecated(
-        since = "0.2.0",
-        note = "use `LoadOptions::new(root, Environment::current())`"
-    )]
-    pub fn from_env(root: impl Into<PathBuf>) -> Self {
-        Self::new(root, Environment::current())
-    }
-
     /// The project in `root`, with the files that `environment` names (`KITCHEN_YAML`,
     /// `KITCHEN_LOCAL_YAML`, `KITCHEN_GLOBAL_YAML`, or `_YML`).
     pub fn new(root: impl Into<PathBuf>, environment: Environment) -> Self {
