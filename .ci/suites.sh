@@ -140,7 +140,7 @@ run_libraries() {
 run_site() {
     stage "site: installation"
     install_needs site
-    stage "site: links, redirects and the search"
+    stage "site: links and the search"
     # Only loopback exists there, so neither the site nor Chromium can reach another host.
     unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
         timeout 1200 "${tools:?}/site/bin/python" -B -m pytest -p no:cacheprovider --tb=short tests/site

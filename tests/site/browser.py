@@ -92,9 +92,7 @@ class Browser:
     def take_complaints(self) -> list[str]:
         """The errors and the requests to other hosts since the last call."""
         console = self.driver.get_log("browser")  # type: ignore[no-untyped-call, unused-ignore]
-        errors = [entry["message"] for entry in console if entry["level"] == "SEVERE"]
-        # A redirect names no icon, so Chromium asks for this one if it shows that page for long enough.
-        complaints = [error for error in errors if "/favicon.ico " not in error]
+        complaints = [entry["message"] for entry in console if entry["level"] == "SEVERE"]
         for entry in self.driver.get_log("performance"):  # type: ignore[no-untyped-call, unused-ignore]
             event = json.loads(entry["message"])["message"]
             if event["method"] == "Network.requestWillBeSent":

@@ -38,7 +38,6 @@ class Page(HTMLParser):
         self.ids: set[str] = set()
         self.references: list[Reference] = []
         self.unknown_tags: list[str] = []
-        self.redirect: str | None = None
         self.sections = {"": ""}
         self.heading = ""
         self.is_in_main = False
@@ -51,8 +50,6 @@ class Page(HTMLParser):
             self.ids.add(attributes["id"])
         for name in attributes.keys() & {"href", "src"}:
             self.references.append(Reference(attributes[name], is_loaded=tag != "a"))
-        if attributes.get("http-equiv") == "refresh":
-            self.redirect = attributes["content"].partition("URL=")[2]
         if self.is_in_main and tag not in MARKDOWN_TAGS:
             self.unknown_tags.append(tag)
         if self.is_in_main and tag in HEADINGS:
@@ -97,18 +94,13 @@ class Site:
         return found
 
     def check_address(self, address: str, origin: Path | None = None) -> str | None:
-        """Says what is wrong with an address in the file `origin`. It follows a redirect."""
+        """Says what is wrong with an address in the file `origin`."""
         parts = urlsplit(address)
         origin = origin or self.directory / "index.html"
         file = (origin.parent / unquote(parts.path)).resolve() if parts.path else origin
         if not file.is_file() or not file.is_relative_to(self.directory):
             return "no such file"
         page = self.pages.get(file)
-        if page and page.redirect:
-            target = (file.parent / urlsplit(page.redirect).path).resolve()
-            page = self.pages.get(target)
-            if page is None or page.redirect:
-                return "its redirect leads to no page"
         if parts.fragment and (page is None or unquote(parts.fragment) not in page.ids):
             return "no such anchor"
         return None

@@ -51,17 +51,6 @@ def test_mistake_is_found(tmp_path: Path, page: str, problem: str) -> None:
     assert build_example(tmp_path, page).find_problems() == [f"docs/page.html: {problem}"]
 
 
-def test_redirect_must_lead_to_a_page_and_its_anchor(tmp_path: Path) -> None:
-    forwards = {
-        "docs/old.md": "This page has moved to [Page](page.md).\n",
-        "docs/lost.md": "This page has moved to [Lost](missing.md).\n",
-    }
-    site = build_example(tmp_path, "", forwards)
-    assert site.check_address("docs/old.html#page") is None
-    assert site.check_address("docs/old.html#missing") == "no such anchor"
-    assert site.check_address("docs/lost.html") == "its redirect leads to no page"
-
-
 def test_browser_complains_about_a_script_that_uses_another_server(tmp_path: Path) -> None:
     site = build_example(tmp_path, '<script>new Image().src = "http://127.0.0.1:1/a.png"</script>')
     with open_browser(site.directory) as browser:

@@ -1,6 +1,5 @@
 """The site of this checkout. `.ci/run site` runs these tests."""
 
-import re
 import subprocess
 import tomllib
 from collections.abc import Iterator
@@ -12,7 +11,6 @@ from pages import ROOT, Site, build_site
 
 HERE = Path(__file__).parent
 QUESTIONS = tomllib.loads((HERE / "questions.toml").read_text(encoding="utf-8"))["question"]
-RELEASES = sorted(path.name for path in (ROOT / "tests/releases").iterdir() if re.fullmatch("[0-9a-f]{7,}", path.name))
 SOURCES = ["src", "crates/*/src/*", "plugins/*/src/*", "kitchen.example.yml"]
 PAGE_NAME = r"docs/[A-Za-z0-9_/-]+\.md(#[a-z0-9_-]+)?"
 RESULTS_THAT_COUNT = 3
@@ -31,33 +29,11 @@ def browser(site: Site) -> Iterator[Browser]:
         yield browser
 
 
-def run_git(*arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True, timeout=60)
-
-
-def find_named_pages(version: str) -> set[str]:
-    """`version` is a commit, or --untracked for the working tree."""
-    found = run_git("grep", "-IohE", "-e", PAGE_NAME, version, "--", *SOURCES)
+def find_named_pages() -> set[str]:
+    command = ["git", "grep", "-IohE", "-e", PAGE_NAME, "--untracked", "--", *SOURCES]
+    found = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=60)
     assert found.returncode == 0, f"no page is named: {found.stderr}"
     return set(found.stdout.split())
-
-
-def read_released_pages() -> set[str]:
-    lines = (HERE / "released-pages.txt").read_text(encoding="utf-8").splitlines()
-    return {line for line in lines if line and not line.startswith("#")}
-
-
-def assert_pages_exist(site: Site, names: set[str]) -> None:
-    problems = {name: site.check_address(name.replace(".md", ".html")) for name in sorted(names)}
-    assert {name: problem for name, problem in problems.items() if problem} == {}
-
-
-def find_redirects(site: Site) -> dict[str, str]:
-    return {
-        str(file.relative_to(site.directory)): str((file.parent / page.redirect).resolve().relative_to(site.directory))
-        for file, page in site.pages.items()
-        if page.redirect
-    }
 
 
 def test_links_pictures_and_anchors_exist(site: Site) -> None:
@@ -67,18 +43,8 @@ def test_links_pictures_and_anchors_exist(site: Site) -> None:
 
 
 def test_pages_that_the_sources_name_exist(site: Site) -> None:
-    assert_pages_exist(site, find_named_pages("--untracked"))
-
-
-def test_pages_that_releases_name_exist(site: Site) -> None:
-    assert_pages_exist(site, read_released_pages())
-
-
-@pytest.mark.parametrize("release", RELEASES)
-def test_list_of_released_pages_is_complete(release: str) -> None:
-    if run_git("cat-file", "-e", f"{release}^{{commit}}").returncode != 0:
-        pytest.skip(f"this clone lacks the commit {release}")
-    assert find_named_pages(release) - read_released_pages() == set(), "add them to released-pages.txt"
+    problems = {name: site.check_address(name.replace(".md", ".html")) for name in sorted(find_named_pages())}
+    assert {name: problem for name, problem in problems.items() if problem} == {}
 
 
 def test_home_page_is_the_readme(site: Site) -> None:
@@ -93,20 +59,11 @@ def test_sidebar_has_four_parts_and_the_plugins(browser: Browser, address: str) 
     assert browser.take_complaints() == []
 
 
-def test_sidebar_has_the_manual_and_no_redirect(site: Site) -> None:
+def test_sidebar_has_the_manual(site: Site) -> None:
     sidebar = {reference.address for reference in site.pages[site.directory / "toc.html"].references}
     pages = [*ROOT.glob("docs/**/*.md"), *ROOT.glob("plugins/*/*.md")]
     manual = {str(page.relative_to(ROOT).with_suffix(".html")) for page in pages}
-    assert manual - sidebar == set(find_redirects(site))
-
-
-def test_redirects_keep_the_fragment(site: Site, browser: Browser) -> None:
-    redirects = find_redirects(site)
-    assert "docs/faults.html" in redirects
-    for origin, target in redirects.items():
-        for fragment in ["", "#section"]:
-            browser.visit(origin + fragment)
-            browser.wait_for_address(target + fragment)
+    assert manual - sidebar == set()
 
 
 def test_search_has_only_pages_of_the_sidebar(site: Site, browser: Browser) -> None:

@@ -89,18 +89,6 @@ fn every_link_leads_somewhere() {
     assert!(count > 100, "{count}");
 }
 
-/// Whether the page only keeps a path alive that a release has named.
-fn is_forwarding(page: &Path) -> bool {
-    text(page).starts_with("This page has moved to ")
-}
-
-fn forwarding_pages() -> BTreeSet<PathBuf> {
-    pages()
-        .into_iter()
-        .filter(|page| is_forwarding(page))
-        .collect()
-}
-
 #[test]
 fn every_page_of_the_documentation_is_in_its_index() {
     let index = Path::new("docs/README.md");
@@ -120,44 +108,7 @@ fn every_page_of_the_documentation_is_in_its_index() {
     let lost: Vec<PathBuf> = pages()
         .into_iter()
         .filter(|page| page.starts_with("docs") || page.starts_with("plugins"))
-        .filter(|page| page.as_path() != index && !is_forwarding(page) && !listed.contains(page))
+        .filter(|page| page.as_path() != index && !listed.contains(page))
         .collect();
     assert!(lost.is_empty(), "docs/README.md has no line for {lost:?}");
-}
-
-#[test]
-fn forwarding_page_is_one_line_that_leads_to_a_page() {
-    let all_pages = pages();
-    let forwarding = forwarding_pages();
-    assert!(!forwarding.is_empty());
-    for page in &forwarding {
-        let targets = links(page);
-        assert_eq!(text(page).lines().count(), 1, "{}", page.display());
-        assert_eq!(targets.len(), 1, "{}", page.display());
-        let (target, _) = &targets[0];
-        assert!(
-            all_pages.contains(target),
-            "{}: no page {}",
-            page.display(),
-            target.display()
-        );
-    }
-}
-
-#[test]
-fn no_page_links_to_a_forwarding_page() {
-    let forwarding = forwarding_pages();
-    let mut wrong = Vec::new();
-    for page in pages() {
-        for (target, _) in links(&page) {
-            if forwarding.contains(&target) {
-                wrong.push(format!(
-                    "{}: {} has moved",
-                    page.display(),
-                    target.display()
-                ));
-            }
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
