@@ -121,7 +121,7 @@ pub struct ServerView {
 pub struct SiteView {
     pub name: String,
     pub url: String,
-    /// None until it has answered, and for a release without support for sites.
+    /// None until it has answered.
     pub version: Option<String>,
     /// Why its runs can only be watched.
     pub read_only_reason: Option<&'static str>,

@@ -193,11 +193,7 @@ impl TimelineCopy {
     async fn catch_up(&mut self) -> Result<(), ApiError> {
         loop {
             let call = Call::get(format!("{}?offset={}", self.path, self.offset));
-            let piece: TimelinePiece = match self.site.fetch(&call).await {
-                // Release e52765d has no timeline.
-                Err(error) if error.status == StatusCode::NOT_FOUND => return Ok(()),
-                result => parse(result?.body())?,
-            };
+            let piece: TimelinePiece = parse(self.site.fetch(&call).await?.body())?;
             if piece.text.is_empty() || piece.next <= self.offset {
                 return Ok(());
             }

@@ -3,7 +3,6 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use axum::http::StatusCode;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
@@ -28,8 +27,6 @@ const LONGEST_ERROR: usize = 500;
 const NEVER_ANSWERED: &str =
     ". It was never reached, so check its settings, and whether it speaks http or https";
 const READ_ONLY: &str = "its token in --config is read-only";
-const OUTDATED: &str =
-    "its server is too old to record the user and to recognise a repeated request";
 
 /// `log` gets each change between reachable and not, and each new reason.
 pub async fn watch(site: &Site, log: impl Fn(&str)) -> Infallible {
@@ -45,9 +42,9 @@ async fn watch_reachability(site: &Site, log: impl Fn(&str)) -> Infallible {
         let answer = within(PROBE_LIMIT, probe(site)).await;
         let earlier_error = site.state.borrow().error.clone();
         site.state.send_modify(|state| match answer {
-            Ok((server, projects)) => {
+            Ok(server) => {
                 last_answer = Some(Timestamp::now());
-                apply_answer(state, server, projects);
+                apply_answer(state, server);
             }
             Err(error) => {
                 state.unreachable_since = state.unreachable_since.or(last_answer);
@@ -67,44 +64,32 @@ async fn watch_reachability(site: &Site, log: impl Fn(&str)) -> Infallible {
     }
 }
 
-/// Release e52765d lacks the route `server`, and is asked for its list instead.
-async fn probe(site: &Site) -> Result<(Option<ServerView>, Vec<ProjectView>), ApiError> {
-    // A proxy's error must not make a known site seem outdated.
-    let has_route = site.state.borrow().version.is_some();
-    let lacks_route = |status| {
-        status == StatusCode::NOT_FOUND || (status == StatusCode::BAD_GATEWAY && !has_route)
-    };
-    let (server, projects) = match ask::<ServerView>(site, "server").await {
-        Ok(mut server) => {
-            let names = server.projects.drain(..);
-            let projects = Vec::from_iter(names.map(|name| ProjectView {
-                name,
-                ..ProjectView::default()
-            }));
-            (Some(server), projects)
-        }
-        Err(error) if lacks_route(error.status) => (None, ask(site, "projects").await?),
-        Err(error) => return Err(error),
-    };
-    if projects.len() > MOST_PROJECTS || projects.iter().any(|it| it.name.len() > LONGEST_NAME) {
+async fn probe(site: &Site) -> Result<ServerView, ApiError> {
+    let server: ServerView = ask(site, "server").await?;
+    let names = &server.projects;
+    if names.len() > MOST_PROJECTS || names.iter().any(|name| name.len() > LONGEST_NAME) {
         return Err(bad_answer(format!(
             "it has more than {MOST_PROJECTS} projects, or a name of more than {LONGEST_NAME} bytes"
         )));
     }
-    Ok((server, projects))
+    Ok(server)
 }
 
-fn apply_answer(state: &mut SiteView, server: Option<ServerView>, mut projects: Vec<ProjectView>) {
-    projects.retain(|it| it.site.is_none());
-    if server.is_some() {
-        copy_errors(&state.projects, &mut projects);
-    }
+fn apply_answer(state: &mut SiteView, server: ServerView) {
+    let mut projects: Vec<ProjectView> = server
+        .projects
+        .into_iter()
+        .map(|name| ProjectView {
+            name,
+            ..ProjectView::default()
+        })
+        .collect();
+    copy_errors(&state.projects, &mut projects);
     state.projects = projects;
-    state.read_only_reason = server
-        .as_ref()
-        .map_or(Some(OUTDATED), |it| it.read_only.then_some(READ_ONLY));
-    state.version = server.map(|it| format!("{:.LONGEST_NAME$}", it.version));
-    (state.unreachable_since, state.error) = (None, None);
+    state.read_only_reason = server.read_only.then_some(READ_ONLY);
+    state.version = Some(format!("{:.LONGEST_NAME$}", server.version));
+    state.unreachable_since = None;
+    state.error = None;
 }
 
 /// One configuration that is slow to read must not put the whole site out of reach.

@@ -4,13 +4,9 @@ use std::path::{Path, PathBuf};
 
 use banquet_test_kit::kitchen_path;
 use banquet_test_kit::releases::recorded_stores;
-use banquet_test_kit::serve::Server;
 use banquet_test_kit::stand_ins::lab::Lab;
-use serde_json::json;
 
 use super::stores::with_variables;
-use crate::serve::shop;
-use crate::serve::sites::{Central, messages};
 use crate::support::{Project, ask_docker, labelled, needs, project_id};
 
 /// `.ci/run releases` builds them.
@@ -238,44 +234,6 @@ fn a_release_respects_the_leases_of_this_build() {
         let other = new_project("pool").env("XDG_STATE_HOME", &state.to_string_lossy());
         let refused = other.program(released).kitchen("create");
         refused.exits(20).complains("by a-p of");
-    }
-}
-
-#[needs("released-kitchen")]
-#[test]
-fn site_with_the_server_of_e52765d_can_be_watched() {
-    let programs = released_programs().into_iter();
-    for released in programs.filter(|it| it.ends_with("e52765d/kitchen")) {
-        let project = shop("approve go on?, verify db").program(released);
-        let site = Server::start(&project, "");
-        let central = Central::with_site(&site);
-        let run = site.queue("test");
-        assert!(
-            !central
-                .await_view(&run, "waits for an approval")
-                .contains("<button")
-        );
-        central.await_view(&run, "id=\"now\"");
-        assert!(
-            central
-                .await_view("", "db-host")
-                .contains("can only be watched")
-        );
-        central
-            .server
-            .post("runs", &json!({"command": "test"}))
-            .json(403);
-
-        site.post(&format!("{run}/approvals/1"), &json!({"approved": true}))
-            .json(200);
-        let [relayed, direct] =
-            [&central.server, &site].map(|it| it.get(&format!("{run}/events")).body);
-        assert_eq!(messages(&relayed), messages(&direct));
-        assert!(
-            central
-                .await_view(&run, "approved by owner")
-                .contains("badge passed")
-        );
     }
 }
 

@@ -33,6 +33,11 @@ fn reply_json(stream: &TcpStream, body: &Value) -> io::Result<()> {
     reply(stream, "200 OK", "application/json", &body.to_string())
 }
 
+fn reply_projects(stream: &TcpStream, names: &[&str]) -> io::Result<()> {
+    let server = json!({"version": "1", "read_only": false, "projects": names});
+    reply_json(stream, &server)
+}
+
 fn reply_endlessly(
     mut stream: &TcpStream,
     media: &str,
@@ -63,7 +68,7 @@ fn each_bad_site_gets_its_reason_and_the_good_one_works() {
         "endless": stand_in(|_, it| reply_endlessly(&it, "application/json", 1 << 16, Duration::ZERO)),
         "markup": stand_in(|_, it| reply(&it, "200 OK", "text/html", MARKUP)),
         "moved": stand_in(move |_, it| reply(&it, &moved, "text/html", "")),
-        "many": stand_in(|_, it| reply_json(&it, &json!(vec![json!({"name": "a"}); 501]))),
+        "many": stand_in(|_, it| reply_projects(&it, &["a"; 501])),
     }));
     let server = &central.server;
     assert_eq!(server.await_end(&server.queue("test"))["status"], "passed");
@@ -91,7 +96,8 @@ fn each_bad_site_gets_its_reason_and_the_good_one_works() {
 #[test]
 fn endless_answer_of_a_reachable_site_is_cut_off() {
     let central = Central::start(&json!({"lab": stand_in(|path, it| match path {
-        "/api/v1/server" | "/api/v1/projects" => reply_json(&it, &json!([{"name": "shop"}])),
+        "/api/v1/server" => reply_projects(&it, &["shop"]),
+        "/api/v1/projects" => reply_json(&it, &json!([{"name": "shop"}])),
         _ => reply_endlessly(&it, "text/event-stream", 1 << 16, Duration::ZERO),
     })}));
     assert!(
@@ -131,7 +137,8 @@ fn neither_markup_nor_the_token_of_a_site_reaches_a_browser() {
             "events" => reply(&it, "200 OK", "text/event-stream", &events),
             "logs" | "html" | "page.html" => reply(&it, "200 OK", "text/html", &text),
             "files" => reply(&it, "200 OK", "application/json", &text),
-            "timeline" => reply(&it, "404 Not Found", "text/html", &json!({"error": text}).to_string()),
+            "timeline" => reply_json(&it, &json!({"text": "", "next": 0})),
+            "missing" => reply(&it, "404 Not Found", "text/html", &json!({"error": text}).to_string()),
             _ => reply_json(&it, &run),
         })}),
     );
@@ -147,7 +154,7 @@ fn neither_markup_nor_the_token_of_a_site_reaches_a_browser() {
         ("RUN", 200),
         ("RUN/logs", 502),
         ("RUN/files", 502),
-        ("RUN/timeline", 404),
+        ("runs/missing", 404),
     ] {
         let answer = server.get(&path.replace("RUN", &route));
         assert_eq!(answer.status, status, "{path}");
@@ -216,7 +223,7 @@ fn earlier_state_of_a_run_is_not_shown_as_the_current_one() {
     let beginning = Vec::from_iter(events.skip_while(|it| it != "id: 1").take(9)).join("\n") + "\n";
     let central = Central::start(
         &json!({"lab": stand_in(move |path, it| match path.rsplit('/').next().unwrap() {
-            "projects" => reply_json(&it, &json!([{"name": "shop"}])),
+            "server" => reply_projects(&it, &["shop"]),
             "events" => reply(&it, "200 OK", "text/event-stream", &beginning),
             _ => reply_json(&it, &run),
         })}),
