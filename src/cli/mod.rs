@@ -32,6 +32,7 @@ use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
 use banquet_core::plan;
+use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches};
 
 use command::{Arguments, Command};
@@ -97,7 +98,16 @@ fn parse(words: Vec<OsString>) -> Result<Arguments, clap::Error> {
             "$$$$$$ `kitchen run` is short for `kitchen runs`, which only lists earlier runs. `kitchen test` runs the tests.",
         );
     }
-    let mut matches = Arguments::command().try_get_matches_from(spelling::rewrite(words))?;
+    let words = spelling::rewrite(words);
+    let mut matches =
+        Arguments::command()
+            .try_get_matches_from(&words)
+            .map_err(|error| match error.kind() {
+                ErrorKind::InvalidSubcommand => {
+                    prefixes::find_ambiguity(Arguments::command(), &words).unwrap_or(error)
+                }
+                _ => error,
+            })?;
     idle_options::warn(&matches);
     Arguments::from_arg_matches_mut(&mut matches)
         .map_err(|error| error.format(&mut Arguments::command()))

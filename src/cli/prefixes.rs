@@ -1,62 +1,14 @@
-//! Keeps the meaning of shortened commands. clap accepts a prefix that is unique today. This module
-//! expands a prefix that was unique in a release, although commands were added since.
+//! Shortened commands. clap accepts a unique prefix. This module adds the prefixes that are unique
+//! only among Test Kitchen's commands, and refuses the other ambiguous ones.
 
 use std::ffi::OsString;
 
-/// The commands and aliases that each release added, oldest first. Append a list for a new release,
-/// and never change an old one.
-const RELEASES: &[&[&str]] = &[
-    // 20f5c1f
-    &[
-        "completions",
-        "console",
-        "converge",
-        "create",
-        "destroy",
-        "diagnose",
-        "doctor",
-        "exec",
-        "gc",
-        "heal",
-        "help",
-        "init",
-        "list",
-        "login",
-        "logs",
-        "man",
-        "migrate",
-        "package",
-        "plan",
-        "plugin",
-        "plugin check",
-        "plugin list",
-        "plugin new",
-        "report",
-        "runs",
-        "schema",
-        "setup",
-        "sink",
-        "status",
-        "test",
-        "validate",
-        "verify",
-        "version",
-    ],
-    // f80f04d
-    &[
-        "restore",
-        "snapshot",
-        "snapshot create",
-        "snapshot list",
-        "snapshot load",
-        "snapshot rm",
-        "snapshot save",
-        "watch",
-    ],
-    // e52765d
-    &["check", "serve", "step"],
-    // d0ead41
-    &["explore"],
+use clap::error::ErrorKind;
+
+/// The commands and aliases of Test Kitchen, without the hidden `sink`.
+const TEST_KITCHEN_COMMANDS: [&str; 18] = [
+    "console", "converge", "create", "destroy", "diagnose", "doctor", "exec", "help", "init",
+    "list", "login", "logs", "package", "setup", "status", "test", "verify", "version",
 ];
 
 /// Options that may stand before a command and take the next word as their value.
@@ -77,30 +29,41 @@ pub fn command_position(arguments: &[OsString], start: usize) -> Option<usize> {
     }
 }
 
-/// Writes out the command and the subcommand in `arguments`, which begin with the program's name.
-pub fn expand_commands(arguments: &mut [OsString]) {
-    let (mut start, mut parent) = (1, "");
-    while let Some(position) = command_position(arguments, start) {
-        let word = arguments[position].to_str();
-        let Some(name) = word.and_then(|word| released_meaning(parent, word)) else {
-            return;
-        };
+/// Writes out the command in `arguments`, which begin with the program's name, as Test Kitchen does.
+pub fn expand_command(arguments: &mut [OsString]) {
+    let Some(position) = command_position(arguments, 1) else {
+        return;
+    };
+    let prefix = arguments[position].to_string_lossy();
+    let matching: Vec<&str> = TEST_KITCHEN_COMMANDS
+        .into_iter()
+        .filter(|name| name.starts_with(&*prefix))
+        .collect();
+    if let [name] = matching[..] {
         arguments[position] = name.into();
-        (start, parent) = (position + 1, name);
     }
 }
 
-/// The command below `parent` that `prefix` stood for in the first release that knew such a command.
-fn released_meaning(parent: &str, prefix: &str) -> Option<&'static str> {
-    let candidates = |release: &&[&'static str]| {
-        let paths = release.iter();
-        let paths = paths.map(|&path| path.split_once(' ').unwrap_or(("", path)));
-        let found = paths.filter(|(above, name)| *above == parent && name.starts_with(prefix));
-        found.map(|(_, name)| name).collect::<Vec<_>>()
-    };
-    match RELEASES.iter().map(candidates).find(|it| !it.is_empty())?[..] {
-        [name] => Some(name),
-        _ => None,
+/// The error for a command or subcommand in `arguments` with which several names begin.
+pub fn find_ambiguity(mut command: clap::Command, arguments: &[OsString]) -> Option<clap::Error> {
+    command.build();
+    let mut position = 0;
+    loop {
+        position = command_position(arguments, position + 1)?;
+        let prefix = arguments[position].to_str()?;
+        let mut names: Vec<&str> = command
+            .get_subcommands()
+            .flat_map(|it| it.get_all_aliases().chain([it.get_name()]))
+            .filter(|name| name.starts_with(prefix))
+            .collect();
+        if names.len() > 1 && !names.contains(&prefix) {
+            names.sort_unstable();
+            let names = names.join(", ");
+            let message = format!("the command '{prefix}' is ambiguous. Write one of: {names}");
+            return Some(command.error(ErrorKind::InvalidSubcommand, message));
+        }
+        let name = names.into_iter().min_by_key(|name| name.len())?;
+        command = command.find_subcommand(name)?.clone();
     }
 }
 
@@ -115,24 +78,23 @@ mod tests {
 
     fn expanded(line: &str) -> Vec<OsString> {
         let mut words: Vec<OsString> = line.split(' ').map(Into::into).collect();
-        expand_commands(&mut words);
+        expand_command(&mut words);
         words
     }
 
     #[test]
-    fn only_commands_are_expanded() {
+    fn prefixes_of_test_kitchen_win_over_further_commands() {
         for (line, expected) in [
-            ("kitchen re", "kitchen report"),
-            ("kitchen res se", "kitchen restore se"),
+            ("kitchen e", "kitchen exec"),
+            ("kitchen h", "kitchen help"),
+            ("kitchen p", "kitchen package"),
+            ("kitchen st", "kitchen status"),
             (
                 "kitchen -C se --ci none se se",
                 "kitchen -C se --ci none setup se",
             ),
-            ("kitchen plu -C l l l", "kitchen plugin -C l list l"),
-            ("kitchen sn s s", "kitchen snapshot save s"),
             ("kitchen con", "kitchen con"),
-            ("kitchen st", "kitchen status"),
-            ("kitchen ste", "kitchen step"),
+            ("kitchen ste", "kitchen ste"),
             ("kitchen -- se", "kitchen -- se"),
             ("kitchen -C", "kitchen -C"),
         ] {
@@ -141,23 +103,27 @@ mod tests {
     }
 
     #[test]
-    fn a_new_command_does_not_take_a_released_prefix() {
-        for (line, expected) in [("kitchen se", "setup"), ("kitchen ser", "serve")] {
-            let command = Arguments::command();
-            let matches = command.try_get_matches_from(expanded(line)).expect(line);
-            assert_eq!(matches.subcommand_name(), Some(expected));
+    fn ambiguous_prefix_lists_its_commands() {
+        let refusal = |line| find_ambiguity(Arguments::command(), &expanded(line));
+        for (line, names) in [
+            ("kitchen re", "report, restore"),
+            ("kitchen -C web con", "console, converge"),
+            ("kitchen sn l", "list, load"),
+        ] {
+            let message = refusal(line).expect(line).to_string();
+            let expected = format!("is ambiguous. Write one of: {names}\n");
+            assert!(message.contains(&expected), "{message}");
+        }
+        for line in ["kitchen nonsense", "kitchen rep re", "kitchen se"] {
+            assert!(refusal(line).is_none(), "{line}");
         }
     }
 
     #[test]
-    fn no_command_is_named_like_a_released_prefix_of_another() {
-        let mut root = Arguments::command();
-        root.build();
-        let parents = root.get_subcommands().map(|it| (it.get_name(), it));
-        for (parent, command) in parents.chain([("", &root)]) {
-            for name in command.get_subcommands().map(clap::Command::get_name) {
-                assert_eq!(released_meaning(parent, name).unwrap_or(name), name);
-            }
+    fn no_command_is_named_like_a_prefix_of_test_kitchen() {
+        for command in Arguments::command().get_subcommands() {
+            let name = command.get_name();
+            assert_eq!(expanded(&format!("kitchen {name}"))[1], name);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use super::prefixes::{command_position, expand_commands};
+use super::prefixes::{command_position, expand_command};
 
 /// Switches that are off unless given.
 const OFF: &[&str] = &[
@@ -29,7 +29,7 @@ const OPEN: &[&str] = &["color", "instances", "log-overwrite"];
 const CONCURRENCY: &[&str] = &["-c", "--concurrency"];
 
 /// The arguments (the program's name first) as clap takes them:
-/// - `se` is `setup`, whichever commands were added after its release;
+/// - `se` is `setup`, although `serve` begins with it too;
 /// - `--log_level` is `--log-level`;
 /// - `--no-color` is `--color=false`, `--log-overwrite false` is `--log-overwrite=false`,
 ///   `--no-bare` is nothing;
@@ -37,7 +37,7 @@ const CONCURRENCY: &[&str] = &["-c", "--concurrency"];
 /// - `-c web` is `-c` without a number, then `web`; `-c4` is `-c 4`.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = arguments.into_iter().collect();
-    expand_commands(&mut arguments);
+    expand_command(&mut arguments);
     let runs_commands = command_position(&arguments, 1).is_some_and(|at| arguments[at] == "exec");
     let mut rewritten = Vec::with_capacity(arguments.len());
     let mut rest = arguments.into_iter().peekable();
