@@ -12,7 +12,7 @@ use super::exit::Exit;
 use super::run::Run;
 use super::terminal::mask;
 use crate::report::Style;
-use crate::report::ci::Server;
+use crate::report::formats::ci::Server;
 
 /// Heals the clusters of `selection`, and shows that on standard error. The faults of a run that is
 /// still going on, and those of `kitchen step`, are intended, and only reported.

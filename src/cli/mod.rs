@@ -39,7 +39,7 @@ use command::{Arguments, Command};
 use error::CliError;
 pub use exit::Exit;
 
-use crate::report::ci::Server;
+use crate::report::formats::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {

@@ -22,8 +22,8 @@ use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, places, show};
 use crate::cli::{approval, provenance, records};
-use crate::report::compose::ComposeScreen;
-use crate::report::merge::store_attempt;
+use crate::report::stored::merge::store_attempt;
+use crate::report::terminal::compose::ComposeScreen;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -174,7 +174,7 @@ impl Run {
             (_, Some(args::Shown::Json)) => report.style = Style::Json,
             _ => {}
         }
-        if report.ci.server == report::ci::Server::Github {
+        if report.ci.server == report::formats::ci::Server::Github {
             report.ci.places = places::of(&run.plan, &report::workspace_root(root));
         }
         run.options = Options {

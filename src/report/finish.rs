@@ -5,10 +5,12 @@ use std::io::Write;
 use banquet_core::run::Event;
 use banquet_core::verdict::Verdict;
 
-use super::ending::{self, More};
-use super::line::{Kind, Line, paragraph};
-use super::text::{minutes, wrap_around_commands};
-use super::{Report, Screen, ci, summary};
+use super::formats::ci;
+use super::lines::line::{Kind, Line, paragraph};
+use super::lines::text::{minutes, wrap_around_commands};
+use super::terminal::ending::{self, More};
+use super::terminal::summary;
+use super::{Report, Screen};
 
 /// Columns in front of a word of the kitchen.
 const MARGIN: usize = 7;

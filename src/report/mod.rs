@@ -2,37 +2,13 @@
 //! to the terminal or pipe, to the log files and to the record, of which all
 //! other reports are made ([`Replay`]). Reads events only; called by the command line.
 
-mod blocks;
-mod check_lines;
-pub mod ci;
-pub(crate) mod compose;
-mod details;
-mod ending;
-mod expected;
 pub(crate) mod exploration;
 mod finish;
-mod folded;
-mod format;
-pub(crate) mod history;
-pub(crate) mod html;
-pub(crate) mod judge;
-pub(crate) mod junit;
-mod line;
-mod links;
-mod live;
-mod log_files;
-mod logs;
-pub(crate) mod merge;
-mod outputs;
-pub(crate) mod plain_log;
-mod printer;
-mod renderer;
-mod replay;
-mod structured;
-mod summary;
-mod tap;
-mod text;
-mod view;
+pub mod formats;
+pub(crate) mod lines;
+pub(crate) mod logs;
+pub(crate) mod stored;
+pub(crate) mod terminal;
 
 #[cfg(test)]
 pub(crate) mod sample;
@@ -47,20 +23,22 @@ use banquet_core::record::{Keep, Runs, StepWords, Writer, late_secrets};
 use banquet_core::run::{Cause, Event, EventKind};
 pub use banquet_core::{record, verdict};
 use banquet_sdk_tools::Secrets;
-use blocks::Blocks;
-pub use ending::SHORT;
-use folded::{Folded, Shown};
-pub use format::{Format, prepare, put};
-pub use line::Level;
-use line::Line;
-pub(crate) use links::workspace_root;
-use live::Live;
+use formats::ci;
+pub(crate) use formats::links::workspace_root;
+pub use formats::{Format, prepare, put};
+pub use lines::line::Level;
+use lines::line::Line;
+use lines::renderer::Renderer;
+pub(crate) use lines::text::{EMPTY_PART, pass_label, wrap};
+pub use lines::text::{capital, minutes, safe};
 use logs::Logs;
-use printer::Printer;
-use renderer::Renderer;
-pub use replay::Replay;
-pub(crate) use text::{EMPTY_PART, pass_label, wrap};
-pub use text::{capital, minutes, safe};
+pub use stored::replay::Replay;
+use terminal::blocks::Blocks;
+use terminal::compose::ComposeScreen;
+pub use terminal::ending::SHORT;
+use terminal::folded::{Folded, Shown};
+use terminal::live::Live;
+use terminal::printer::Printer;
 use verdict::Verdict;
 use verdict::progress::Progress;
 
@@ -128,7 +106,7 @@ pub struct Report {
     /// The secrets of the run, and the number of their forms when it began.
     pub(crate) secrets: Option<(Secrets, usize)>,
     screen: Screen,
-    pub(crate) compose: Option<compose::ComposeScreen>,
+    pub(crate) compose: Option<ComposeScreen>,
     /// Set if the live view shows one row for each step of a cluster.
     folded: Option<Folded>,
     logs: Option<Logs>,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use banquet_core::plan::{Item, Plan, Subject};
 use banquet_sdk::Origin;
 
-use crate::report::ci::Places;
+use crate::report::formats::ci::Places;
 
 /// The places of all steps and subjects, with files as they are called in the directory `root`:
 /// that of the repository, as the build server has it.

@@ -16,8 +16,8 @@ use tokio::time::MissedTickBehavior;
 
 use super::streams;
 use crate::cli::args::Common;
-use crate::report::ci::{self, Server};
-use crate::report::compose::ComposeScreen;
+use crate::report::formats::ci::{self, Server};
+use crate::report::terminal::compose::ComposeScreen;
 use crate::report::{Options, Report, SETTLE, Style};
 
 /// How often the live view is drawn.
@@ -132,7 +132,7 @@ pub fn show(
         }
         // Build servers merge the two streams.
         report.has_separate_streams =
-            options.ci.server == crate::report::ci::Server::None && are_streams_separate();
+            options.ci.server == crate::report::formats::ci::Server::None && are_streams_separate();
         runtime.block_on(async {
             let mut redraw = tokio::time::interval(REDRAW);
             let mut settle = tokio::time::interval(SETTLE);

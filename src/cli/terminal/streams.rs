@@ -8,7 +8,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use clap::ValueEnum;
 
-use crate::report::ci::{Content, Guard, Server};
+use crate::report::formats::ci::{Content, Guard, Server};
 
 /// The server that `--ci` names.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]

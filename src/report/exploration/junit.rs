@@ -8,7 +8,9 @@ use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, Te
 
 use super::table::{describe_trial, shown_by};
 use super::text::describe_finding;
-use crate::report::junit::{add_warnings, as_jenkins_takes_it, clean, failed, skipped, with};
+use crate::report::formats::junit::{
+    add_warnings, as_jenkins_takes_it, clean, failed, skipped, with,
+};
 
 pub fn render(results: &Exploration) -> io::Result<String> {
     let mut suite = TestSuite::new(clean(&results.cluster));

@@ -12,7 +12,7 @@ use banquet_core::explore::Exploration;
 use banquet_core::run::{Cause, Failure};
 use banquet_core::verdict::{Ended, Verdict};
 
-use super::replay::Replay;
+use super::stored::replay::Replay;
 
 /// None if the run is not an exploration.
 pub(super) fn read(replay: &Replay) -> io::Result<Option<Exploration>> {

@@ -6,7 +6,7 @@ use banquet_core::verdict::duration;
 
 use super::table::{self, Table};
 use super::{delays, deployment};
-use crate::report::text::{elapsed, safe};
+use crate::report::lines::text::{elapsed, safe};
 
 const HEADING: &str = "----->";
 const ALARM: &str = ">>>>>>";

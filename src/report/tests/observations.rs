@@ -8,9 +8,10 @@ use banquet_sdk::{CaseStatus, TestCase};
 use banquet_test_kit::releases::{files_below, recorded_stores};
 use serde_json::{Value, json};
 
-use super::super::html::live::LiveRun;
-use super::super::html::observations::Observations;
+use super::super::formats::html::live::LiveRun;
+use super::super::formats::html::observations::Observations;
 use super::super::sample::{SampleRun, failure, faults, place, planned};
+use super::super::stored::merge;
 use super::super::*;
 use super::again::again;
 use super::{options, printed};

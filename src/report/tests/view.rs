@@ -3,7 +3,8 @@
 use jiff::Timestamp;
 
 use super::super::sample::{SampleRun, cluster, faults, instance};
-use super::super::view::view;
+use super::super::stored::expected;
+use super::super::terminal::view::view;
 use super::super::*;
 use super::recorded;
 

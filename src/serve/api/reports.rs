@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::request::parse_query;
-use crate::report::plain_log::PlainLog;
+use crate::report::logs::plain_log::PlainLog;
 use crate::report::{Format, Replay};
 use crate::serve::error::{ApiError, JSON};
 use crate::serve::links::file_link;

@@ -4,7 +4,7 @@ use banquet_sdk_tools::encoding::url_component;
 use maud::{Markup, html};
 
 use super::labels::short;
-use crate::report::html::markup::Text;
+use crate::report::formats::html::markup::Text;
 use crate::serve::error::ApiError;
 use crate::serve::links::{file_link, run_link};
 use crate::serve::server::Server;

@@ -7,7 +7,7 @@ use maud::Markup;
 
 use super::run::{self, RunView};
 use super::{file, project};
-use crate::report::html::live::LiveRun;
+use crate::report::formats::html::live::LiveRun;
 use crate::serve::api::Paging;
 use crate::serve::error::ApiError;
 use crate::serve::links::{Location, file_link};

@@ -23,8 +23,8 @@ use super::error::ApiError;
 use super::model::SiteView;
 use super::server::Server;
 use super::tokens::Caller;
-use crate::report::html::STYLE;
-use crate::report::html::markup::Text;
+use crate::report::formats::html::STYLE;
+use crate::report::formats::html::markup::Text;
 use crate::serve::links::{Location, SITES_LINK, project_link};
 
 /// The timeline of the report places its bars with `style` attributes.

@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 
 use maud::{Markup, html};
 
-use crate::report::html::markup::Text;
+use crate::report::formats::html::markup::Text;
 use crate::serve::model::{FaultKind, FaultView, Member};
 
 /// A larger cluster shows only this many members, those with faults first.

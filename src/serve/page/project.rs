@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::labels::{run_title, short, status_badge};
 use super::network::{self, Node};
-use crate::report::html::markup::{Text, section, took};
+use crate::report::formats::html::markup::{Text, section, took};
 use crate::serve::api::Paging;
 use crate::serve::error::ApiError;
 use crate::serve::links::{project_link, run_link};

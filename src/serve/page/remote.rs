@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use super::run::{self, RunView, StoredFaults};
 use super::{file, project};
-use crate::report::html::markup::Text;
+use crate::report::formats::html::markup::Text;
 use crate::serve::error::ApiError;
 use crate::serve::links::{Location, file_link};
 use crate::serve::model::{ClusterView, RunCommand, RunPage};

@@ -7,8 +7,8 @@ use maud::{Markup, html};
 
 use super::labels::{run_title, short, status_badge, status_label};
 use super::network::{self, Node};
-use crate::report::html::live::LiveRun;
-use crate::report::html::markup::{Text, section, took};
+use crate::report::formats::html::live::LiveRun;
+use crate::report::formats::html::markup::{Text, section, took};
 use crate::serve::api::report_link;
 use crate::serve::error::ApiError;
 use crate::serve::links::run_link;

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::report::html::markup::Text;
+use crate::report::formats::html::markup::Text;
 use crate::serve::links::{SITES_LINK, project_link};
 use crate::serve::model::SiteView;
 use crate::serve::sites::site::describe_outage;

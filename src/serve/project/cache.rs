@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use jiff::Timestamp;
 
-use crate::report::html::live::LiveRun;
+use crate::report::formats::html::live::LiveRun;
 use crate::serve::model::RunSummary;
 
 #[derive(Default)]

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use super::Project;
 use super::request::Request;
 use crate::report::Replay;
-use crate::report::html::live::LiveRun;
+use crate::report::formats::html::live::LiveRun;
 use crate::serve::error::ApiError;
 use crate::serve::model::{
     NewRun, PendingApproval, RunCommand, RunDetail, RunPage, RunSummary, Status, Strength,

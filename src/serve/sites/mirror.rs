@@ -21,7 +21,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::client::{Call, parse};
 use super::events::EventStream;
 use super::site::Site;
-use crate::report::html::live::LiveRun;
+use crate::report::formats::html::live::LiveRun;
 use crate::serve::error::ApiError;
 use crate::serve::model::{RunSummary, TimelinePiece};
 use crate::serve::sse::Message;

@@ -11,7 +11,7 @@ use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::records;
 use crate::cli::terminal::mask;
-use crate::report::judge::write_judged;
+use crate::report::stored::judge::write_judged;
 use crate::report::{Replay, safe};
 
 const TESTS: [&str; 2] = ["test", "verify"];

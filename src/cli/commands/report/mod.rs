@@ -14,7 +14,7 @@ use crate::cli::exit::Exit;
 use crate::cli::terminal::show::program;
 use crate::cli::terminal::{mask, streams};
 use crate::cli::{completion, provenance, records, trace};
-use crate::report::merge::Merge;
+use crate::report::stored::merge::Merge;
 use crate::report::{Format, Level, Replay, put, safe};
 
 #[derive(Args, Clone, Debug)]

@@ -11,8 +11,8 @@ use crate::cli::exit::Exit;
 use crate::cli::records;
 use crate::cli::terminal::table::{self, Cell, GREEN, RED};
 use crate::cli::terminal::{mask, streams};
-use crate::report::history::{History, Stability, TestHistory};
 use crate::report::safe;
+use crate::report::stored::history::{History, Stability, TestHistory};
 
 const TITLES: [&str; 8] = [
     "Class", "Test", "Runs", "Failed", "Retried", "Rate", "Median", "History",

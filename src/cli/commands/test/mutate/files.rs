@@ -10,7 +10,8 @@ use super::results::{Finding, Report, Warning, describe_change};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::mask;
-use crate::report::{Format, junit, put};
+use crate::report::formats::junit;
+use crate::report::{Format, put};
 
 /// `failing` are the warnings that fail the command.
 pub(super) fn add_results(

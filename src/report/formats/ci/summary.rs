@@ -1,0 +1,134 @@
+//! The summary of a job: a table of what was tested, in Markdown, in which no text of a machine is
+//! markup.
+
+use std::fmt::Write as _;
+use std::fs::OpenOptions;
+use std::io::{self, Write};
+use std::path::Path;
+use std::time::Duration;
+
+use super::annotations::title;
+use crate::report::lines::text::{minutes, nonzero_counts, safe};
+
+use banquet_core::run::Outcome;
+use banquet_core::verdict::progress::{Failed, Progress, Subject};
+use banquet_sdk::CaseStatus;
+use banquet_sdk_tools::Secrets;
+
+/// Bytes of a summary file. GitHub refuses one of more than a mebibyte as a whole.
+const LARGEST: u64 = 1_000_000;
+
+/// Characters of a message that are kept.
+const LONGEST: usize = 2000;
+
+/// Appends the table to `file`, as far as there is room.
+pub fn append(progress: &Progress, file: &Path, secrets: &Secrets) -> io::Result<()> {
+    let mut file = OpenOptions::new().create(true).append(true).open(file)?;
+    let room = LARGEST.saturating_sub(file.metadata()?.len());
+    let room = usize::try_from(room).unwrap_or(usize::MAX);
+    file.write_all(secrets.mask(&text(progress, room)).as_bytes())
+}
+
+/// The table and the failures, in at most `room` bytes, cut between lines.
+pub(super) fn text(progress: &Progress, room: usize) -> String {
+    let failed = progress.cause().is_some();
+    let took = progress.run.took.unwrap_or_default();
+    let mut lines = vec![
+        format!(
+            "### kitchen: {} ({})",
+            if failed { "failed" } else { "passed" },
+            minutes(took)
+        ),
+        String::new(),
+        "| | Result | Tests | Time |".into(),
+        "| --- | --- | --- | --- |".into(),
+    ];
+    lines.extend(progress.subjects.iter().map(row));
+    lines.push(String::new());
+    for subject in &progress.subjects {
+        lines.extend(
+            subject
+                .failures
+                .iter()
+                .map(|failed| failure(subject, failed)),
+        );
+        lines.extend(subject.weak_passes.iter().map(|it| {
+            format!(
+                "- ⚠ {}<br>{}",
+                clean(&format!("{}: {it}", subject.name)),
+                clean(&it.help)
+            )
+        }));
+    }
+    lines.push(String::new());
+    let mut text = String::new();
+    for line in lines {
+        if text.len() + line.len() >= room {
+            break;
+        }
+        text.push_str(&line);
+        text.push('\n');
+    }
+    text
+}
+
+fn row(subject: &Subject) -> String {
+    let (result, took) = match &subject.ended {
+        Some((Outcome::Passed | Outcome::Reused(_), took)) => ("✅ passed", *took),
+        Some((Outcome::Allowed(_), took)) => ("✅ allowed to fail", *took),
+        Some((Outcome::Partly(_), took)) => ("⚠ passed in part", *took),
+        Some((Outcome::Failed(_), took)) => ("❌ failed", *took),
+        Some((Outcome::Skipped(_), took)) => ("⏭ skipped", *took),
+        None => ("❌ not ended", Duration::ZERO),
+    };
+    let name = clean(&subject.name);
+    format!(
+        "| {name} | {result} | {} | {} |",
+        tests(subject),
+        minutes(took)
+    )
+}
+
+/// How many tests there were: `12 passed, 1 failed`.
+fn tests(subject: &Subject) -> String {
+    let count = |status| {
+        subject
+            .tests
+            .iter()
+            .filter(|it| it.case.status == status)
+            .count()
+    };
+    nonzero_counts([
+        (count(CaseStatus::Passed), "passed"),
+        (count(CaseStatus::Failed), "failed"),
+        (count(CaseStatus::Skipped), "skipped"),
+    ])
+}
+
+fn failure(subject: &Subject, failed: &Failed) -> String {
+    let message: String = failed.failure.message.chars().take(LONGEST).collect();
+    let lines = message
+        .lines()
+        .chain(failed.failure.hints.iter().map(String::as_str));
+    let lines: Vec<String> = lines.map(clean).collect();
+    format!(
+        "- **{}**<br>{}",
+        clean(&title(subject, failed)),
+        lines.join("<br>")
+    )
+}
+
+/// The text with nothing in it that Markdown or HTML would read: every sign is written by its
+/// number, line ends are blanks.
+pub(super) fn clean(text: &str) -> String {
+    let mut cleaned = String::with_capacity(text.len());
+    for character in safe(&text.replace(['\n', '\r'], " "), false).chars() {
+        let plain = character.is_alphanumeric() || matches!(character, ' ' | ',' | '-');
+        if plain || !character.is_ascii() {
+            cleaned.push(character);
+        } else {
+            let _ = write!(cleaned, "&#{};", u32::from(character));
+        }
+    }
+    cleaned
+}

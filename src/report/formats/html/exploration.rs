@@ -1,0 +1,299 @@
+//! The page of an exploration. It has no script: a timeline is shown while the address names it.
+
+use std::io;
+
+use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, Upgrade};
+use banquet_core::record;
+use banquet_core::run::EventKind;
+use banquet_core::timeline::traffic::FlowTotal;
+use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{Subject, Verdict};
+use banquet_sdk::monitor::Protocol;
+use maud::{DOCTYPE, Markup, html};
+
+use super::beats::Plots;
+use super::markup::{Clock, Text, result_class, section, took};
+use super::observations::{Observations, Tracks};
+use super::{document, sequence, timeline, traffic};
+use crate::report::exploration::table::{self, Table};
+use crate::report::exploration::{delays, deployment};
+use crate::report::stored::replay::Replay;
+
+pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
+    let page = Page {
+        results,
+        verdict: &replay.verdict,
+        program: &replay.program,
+    };
+    let (plots, observations) = read_measurements(replay)?;
+    let (title, class) = (
+        table::headline(results),
+        result_class(page.verdict.result, false),
+    );
+    let markup = html! {
+        (DOCTYPE)
+        html lang="en" {
+            (document::head(&format!("{}: {title}", results.cluster), include_str!("exploration.css")))
+            body {
+                header class=(class) {
+                    p class={ "badge " (class) } { (class) }
+                    h1 { (title) " " small { (Text(&results.cluster)) ", " (took(results.seconds)) } }
+                    @if let Some(error) = &results.error { pre.remark { (Text(&error.message)) "\n" (Text(&error.hints.join("\n"))) } }
+                    @for warning in &results.warnings { p.remark { (Text(&format!("{warning}. {}", warning.help))) } }
+                }
+                main {
+                    @for (index, (kind, finding)) in table::group_findings(results).enumerate() {
+                        (page.finding(kind, finding, index >= results.findings.len() || finding.severity() == Severity::Delay))
+                    }
+                    @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
+                    @match &results.upgrade {
+                        Some(upgrade) => (section("table", "How to deploy", page.deployment(upgrade))),
+                        None => (section("table", "Members and faults", page.tables())),
+                    }
+                    (section("map", "Map", page.map()))
+                    @if !results.request.is_empty() {
+                        (section("request", "One piece of work", sequence::draw(&results.request, None)))
+                    }
+                    (section("gaps", "Not covered", bullets(table::list_gaps(results))))
+                    (section("experiments", "All experiments", page.experiments()))
+                    @for (index, subject) in page.verdict.subjects.iter().enumerate() {
+                        @if results.experiments.iter().any(|it| it.subject.as_ref() == Some(&subject.name)) {
+                            (trial_section(index, subject, &plots, observations.tracks(&subject.name)))
+                        }
+                    }
+                }
+            }
+        }
+        "\n"
+    };
+    Ok(markup.into_string())
+}
+
+fn clock_of(subject: &Subject) -> Clock {
+    Clock::new(Some(subject.started), subject.seconds)
+}
+
+fn read_measurements(replay: &Replay) -> io::Result<(Plots, Observations)> {
+    let (mut plots, mut observations, mut progress) = (
+        Plots::default(),
+        Observations::default(),
+        Progress::default(),
+    );
+    if let Some(path) = &replay.path {
+        observations.advance(path);
+        record::read(path, |event| {
+            progress.event(&event);
+            if let EventKind::HeartbeatSampled { place, .. } = &event.kind
+                && let Some(subject) = replay
+                    .verdict
+                    .subjects
+                    .iter()
+                    .find(|it| it.name == place.subject)
+            {
+                plots.event(&event, &progress, clock_of(subject));
+            }
+        })?;
+    }
+    Ok((plots, observations))
+}
+
+struct Page<'a> {
+    results: &'a Exploration,
+    verdict: &'a Verdict,
+    program: &'a str,
+}
+
+impl Page<'_> {
+    fn link(&self, trial: &Trial) -> Option<String> {
+        let index = self
+            .verdict
+            .subjects
+            .iter()
+            .position(|it| Some(&it.name) == trial.subject.as_ref())?;
+        Some(format!("#t{index}"))
+    }
+
+    fn finding(&self, kind: &str, finding: &Finding, is_minor: bool) -> Markup {
+        let trials = self
+            .results
+            .experiments
+            .iter()
+            .filter(|it| finding.shown_by.contains_key(&it.name));
+        html! {
+            article.failure.minor[is_minor] {
+                h3 { (Text(&finding.message)) }
+                p.where { (kind) span.cause { (Text(&finding.rule)) ", " (table::describe_severity(finding)) } " " (Text(&finding.hint)) }
+                @if !finding.work.is_empty() { (bullets(table::describe_work(finding))) }
+                @if let Some(sweep) = &finding.sweep { (sequence::draw(&sweep.messages, sweep.culprit)) }
+                @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
+                p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
+                p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }
+            }
+        }
+    }
+
+    fn delays(&self) -> Markup {
+        let link = |name: &str| {
+            let mut trials = self.results.experiments.iter();
+            self.link(trials.find(|trial| trial.name == name)?)
+        };
+        html! {
+            div.wide {
+                table {
+                    thead { tr { @for title in delays::TITLES { th scope="col" { (title) } } } }
+                    tbody {
+                        @for row in delays::list_rows(self.results) {
+                            @let [rule, service, longest, experiment] = row.cells();
+                            tr {
+                                td { (Text(&rule)) } td { (Text(&service)) } td { (longest) }
+                                td { a href=[link(&row.longest.experiment)] { (Text(&experiment)) } }
+                            }
+                        }
+                    }
+                }
+            }
+            p.legend { (delays::LEGEND) }
+        }
+    }
+
+    fn deployment(&self, upgrade: &Upgrade) -> Markup {
+        html! {
+            p { "What changes since " code { (Text(&upgrade.from)) } ":" }
+            (bullets(deployment::describe_changes(upgrade)))
+            @if let Some(demand) = deployment::demand_restarts(upgrade) { p { (Text(&demand)) } }
+            div.wide.faults.deployment {
+                table {
+                    thead { tr { @for title in deployment::TITLES { th scope="col" { (title) } } } }
+                    tbody {
+                        @for row in deployment::list_rows(self.results, upgrade) {
+                            tr {
+                                th scope="row" { (Text(&row.question)) }
+                                td {
+                                    @match row.trial {
+                                        Some(trial) => a class=(self.classify(trial)) href=[self.link(trial)] { (row.answer) },
+                                        None => span { (row.answer) },
+                                    }
+                                }
+                                td { (Text(&row.details)) }
+                            }
+                        }
+                    }
+                }
+            }
+            p.legend { (deployment::LEGEND) " Each answer opens its timeline." }
+        }
+    }
+
+    fn tables(&self) -> Markup {
+        let vital = &self.results.single_points_of_failure;
+        html! {
+            @for Table { corner, faults, rows } in table::tables(self.results) {
+                div.wide.faults {
+                    table {
+                        thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (fault) } } } }
+                        tbody {
+                            @for (target, cells) in rows {
+                                tr { th scope="row" { (Text(target)) } @for cell in cells { td { (self.cell(cell)) } } }
+                            }
+                        }
+                    }
+                }
+            }
+            p.legend { (table::LEGEND) " Each cell opens its timeline." }
+            @if !vital.is_empty() { p { "Single points of failure: " b { (Text(&vital.join(", "))) } } }
+        }
+    }
+
+    fn cell(&self, trial: Option<&Trial>) -> Markup {
+        let Some(trial) = trial else {
+            return html! { span { "-" } };
+        };
+        let class = self.classify(trial);
+        let title = format!("{}: {}", trial.name, table::describe_trial(trial));
+        html! { a class=(class) href=[self.link(trial)] title=(Text(&title)) { (table::describe_cell(self.results, trial)) } }
+    }
+
+    fn classify(&self, trial: &Trial) -> &'static str {
+        match trial {
+            _ if table::shown_by(&self.results.findings, trial).is_some() => "failed",
+            _ if !trial.broken.is_empty() || trial.undecided.is_some() => "allowed",
+            Trial { noticed: true, .. } => "outage-seen",
+            _ => "passed",
+        }
+    }
+
+    fn map(&self) -> Markup {
+        let map = &self.results.map;
+        let members = map.services.iter().map(|it| it.name.clone()).collect();
+        let subject = self
+            .verdict
+            .subjects
+            .first()
+            .filter(|_| !map.edges.is_empty())
+            .map(|it| Subject {
+                members,
+                ..it.clone()
+            });
+        html! {
+            figure.traffic {
+                (bullets(table::describe_map(map).collect()))
+                @if let Some(subject) = subject { (traffic::draw(&subject, &to_tracks(map), "The services, as in the list above.")) }
+            }
+        }
+    }
+
+    fn experiments(&self) -> Markup {
+        html! {
+            ol {
+                @for trial in &self.results.experiments {
+                    li { a href=[self.link(trial)] { (Text(&trial.name)) } ": " (Text(&table::describe_trial(trial))) }
+                }
+            }
+        }
+    }
+}
+
+fn to_tracks(map: &ServiceMap) -> Tracks {
+    let flows = map.edges.iter().flat_map(|edge| {
+        edge.ports.iter().map(|(port, protocol)| FlowTotal {
+            from: Some(edge.from.clone()),
+            to: Some(edge.to.clone()),
+            protocol: if protocol == "udp" {
+                Protocol::Udp
+            } else {
+                Protocol::Tcp
+            },
+            port: Some(*port),
+            attempts: 0,
+            refused: 0,
+        })
+    });
+    Tracks {
+        flows: flows.collect(),
+        ..Tracks::default()
+    }
+}
+
+fn bullets(lines: Vec<String>) -> Markup {
+    html! {
+        @if lines.is_empty() { p.none { "Nothing." } } @else { ul { @for line in lines { li { (Text(&line)) } } } }
+    }
+}
+
+fn trial_section(index: usize, subject: &Subject, plots: &Plots, tracks: &Tracks) -> Markup {
+    html! {
+        section.trial id={ "t" (index) } {
+            h2 { (Text(&subject.name)) " " small { a href="#table" { "back to the table" } } }
+            (timeline::legend())
+            (timeline::figure(index, subject, plots, tracks, clock_of(subject)))
+            ul {
+                @for part in subject.parts.iter().filter(|it| it.started.is_some()) {
+                    li id={ "s" (index) "p" (part.number) } {
+                        (Text(&part.title)) " " small { (took(part.seconds)) }
+                        @if let Some(failure) = &part.failure { pre.message { (Text(&failure.message)) } }
+                    }
+                }
+            }
+        }
+    }
+}

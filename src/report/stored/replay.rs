@@ -1,0 +1,128 @@
+//! A run that is read again from its record.
+
+use std::io::{self};
+use std::path::{Path, PathBuf};
+
+use banquet_core::event::EventKind;
+use banquet_core::record::{self, Ending, Provenance, StepWords};
+use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{Ended, Verdict};
+
+use super::outputs::Outputs;
+
+#[derive(Debug)]
+pub struct Replay {
+    /// Its record, where there is one.
+    pub path: Option<PathBuf>,
+    pub progress: Progress,
+    /// What came of it.
+    pub verdict: Verdict,
+    /// What was printed.
+    pub outputs: Outputs,
+    /// What else was in the record.
+    pub ending: Ending,
+    /// How the kitchen was called, for commands that are recommended.
+    pub program: String,
+    /// The directory from which the report links to collected files.
+    pub link_base: PathBuf,
+    /// On a server, what precedes the name of a collected file in its URL.
+    pub(crate) file_url: Option<String>,
+    pub(crate) tested: Option<Provenance>,
+    /// Needed only if the run has no record to read them from.
+    pub words: StepWords,
+}
+
+impl Replay {
+    /// Creates a replay that has no record and no output.
+    pub fn without_record(verdict: Verdict, progress: Progress, program: &str) -> Self {
+        Self {
+            path: None,
+            progress,
+            verdict,
+            outputs: Outputs::default(),
+            ending: Ending::default(),
+            program: program.into(),
+            link_base: PathBuf::new(),
+            file_url: None,
+            words: StepWords::default(),
+            tested: None,
+        }
+    }
+
+    /// Reads the record at `path`. Fails if it has a newer format, or if it is damaged and the rest
+    /// shows no failure: the failure may be in what was lost.
+    pub fn read(path: &Path) -> io::Result<Self> {
+        record::check_format(path)?;
+        let mut has_ended_as_failed = false;
+        let mut progress = Progress::default();
+        let mut outputs = Outputs::default();
+        let ending = record::read(path, |event| {
+            if let EventKind::RunFinished { verdict, .. } = &event.kind {
+                has_ended_as_failed = !verdict.failed.is_empty();
+            }
+            progress.event(&event);
+            outputs.event(&progress, &event);
+        })?;
+        if let Some(header) = &ending.header
+            && progress.run.id.is_empty()
+        {
+            progress.run.id = header.run.to_string();
+            progress.run.version.clone_from(&header.version);
+            progress.run.started = Some(header.at);
+        }
+        let verdict = Verdict::of(&progress);
+        if let Some(damage) = concealing_damage(&verdict, &ending, has_ended_as_failed) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, damage));
+        }
+        Ok(Self {
+            path: Some(path.into()),
+            verdict,
+            progress,
+            outputs,
+            ending,
+            program: "kitchen".into(),
+            link_base: std::env::current_dir().unwrap_or_default(),
+            file_url: None,
+            words: StepWords::default(),
+            tested: Provenance::read(path),
+        })
+    }
+
+    /// `gate, commit 1a2b3c4, build 17`: what is known of the test besides its command.
+    pub fn describe_provenance(&self) -> String {
+        let Some(tested) = &self.tested else {
+            return String::new();
+        };
+        let facts = [
+            tested.gate.then(|| "gate".into()),
+            (!tested.partial.is_empty()).then(|| format!("partial ({})", tested.partial.join(" "))),
+            tested.commit.as_ref().map(|it| format!("commit {it:.12}")),
+            tested.build.as_ref().map(|it| format!("build {it}")),
+        ];
+        Vec::from_iter(facts.into_iter().flatten()).join(", ")
+    }
+}
+
+/// Describes the damage of a record, if a report of it could wrongly be without failures.
+fn concealing_damage(
+    verdict: &Verdict,
+    ending: &Ending,
+    has_ended_as_failed: bool,
+) -> Option<String> {
+    let mut cases = verdict.subjects.iter().flat_map(|it| &it.cases);
+    let shows_failure =
+        verdict.result != Ended::Passed && cases.any(|it| it.result >= Ended::Stopped);
+    if shows_failure {
+        return None;
+    }
+    let mut subjects = verdict.subjects.iter();
+    let lacks_events = verdict.result == Ended::Passed
+        && (has_ended_as_failed || subjects.any(|it| it.result == Ended::Unfinished));
+    let damage = match ending.unreadable_lines() {
+        0 if lacks_events => "events are missing".into(),
+        0 => return None,
+        1 => "1 line is damaged or of an unknown kind".into(),
+        count => format!("{count} lines are damaged or of an unknown kind"),
+    };
+    Some(format!("{damage}, so a report could hide a failure"))
+}

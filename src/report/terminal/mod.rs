@@ -1,0 +1,11 @@
+//! What a terminal or a pipe shows. `printer` writes lines, `blocks` holds them back, and `compose` and
+//! `folded` leave some out. `live` draws the `view` of what runs now. `summary` and `ending` close a run.
+
+pub mod blocks;
+pub mod compose;
+pub mod ending;
+pub mod folded;
+pub mod live;
+pub mod printer;
+pub mod summary;
+pub mod view;
