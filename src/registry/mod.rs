@@ -6,5 +6,4 @@ mod optional;
 mod tests;
 mod unavailable;
 
-pub use banquet_core::registry::Unknown;
 pub use builtin::{builtin, of_project};

@@ -4,7 +4,7 @@
 
 pub(crate) mod exploration;
 mod finish;
-pub mod formats;
+pub(crate) mod formats;
 pub(crate) mod lines;
 pub(crate) mod logs;
 pub(crate) mod stored;
@@ -21,26 +21,26 @@ use std::time::{Duration, Instant};
 
 use banquet_core::record::{Keep, Runs, StepWords, Writer, late_secrets};
 use banquet_core::run::{Cause, Event, EventKind};
-pub use banquet_core::{record, verdict};
+use banquet_core::verdict::Verdict;
+use banquet_core::verdict::progress::Progress;
 use banquet_sdk_tools::Secrets;
+pub use formats::Format;
 use formats::ci;
+pub use formats::ci::Options as CiOptions;
 pub(crate) use formats::links::workspace_root;
-pub use formats::{Format, prepare, put};
+pub(crate) use formats::{prepare, put};
 pub use lines::line::Level;
 use lines::line::Line;
 use lines::renderer::Renderer;
-pub(crate) use lines::text::{EMPTY_PART, pass_label, wrap};
-pub use lines::text::{capital, minutes, safe};
+pub(crate) use lines::text::{EMPTY_PART, minutes, pass_label, safe, wrap};
 use logs::Logs;
 pub use stored::replay::Replay;
 use terminal::blocks::Blocks;
 use terminal::compose::ComposeScreen;
-pub use terminal::ending::SHORT;
+pub(crate) use terminal::ending::SHORT;
 use terminal::folded::{Folded, Shown};
 use terminal::live::Live;
 use terminal::printer::Printer;
-use verdict::Verdict;
-use verdict::progress::Progress;
 
 /// How a run is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ pub struct Options {
     pub overwrite: bool,
     /// Where runs are recorded, and how long; none: not at all.
     pub runs: Option<(Runs, Keep)>,
-    /// Reports that are written when the run has ended. [`prepare`] has been called for each.
+    /// Reports that are written when the run has ended. `prepare` has been called for each.
     pub files: Vec<(Format, PathBuf)>,
     /// Columns of the terminal; none: standard output is none.
     pub columns: Option<usize>,
@@ -88,7 +88,7 @@ pub struct Options {
 }
 
 /// What is written to log files waits so long for more, so that it is written in few pieces.
-pub const SETTLE: Duration = Duration::from_millis(200);
+pub(crate) const SETTLE: Duration = Duration::from_millis(200);
 
 /// Where bytes go.
 pub type Out = Box<dyn Write + Send>;
@@ -100,7 +100,7 @@ pub struct Report {
     printer: Printer,
     options: Options,
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
-    pub has_separate_streams: bool,
+    pub(crate) has_separate_streams: bool,
     pub(crate) is_gate: bool,
     pub(crate) words: StepWords,
     /// The secrets of the run, and the number of their forms when it began.
@@ -263,14 +263,14 @@ impl Report {
     }
 
     /// Hands the log files and the record to the operating system.
-    pub fn settle(&mut self) {
+    pub(crate) fn settle(&mut self) {
         self.settled = Instant::now();
         self.log(Logs::flush);
         self.recorded(Writer::flush);
     }
 
     /// Hands the record to the operating system, for those who follow the run.
-    pub fn flush_record(&mut self) {
+    pub(crate) fn flush_record(&mut self) {
         self.recorded(Writer::flush);
     }
 

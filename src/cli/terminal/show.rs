@@ -98,7 +98,7 @@ fn summary(server: Server) -> Option<PathBuf> {
     file.filter(|_| server == Server::Github).map(PathBuf::from)
 }
 
-/// The settings of a report for which its released options have no field.
+/// What a report needs from the plan of a run.
 pub struct RunDetails {
     pub compose: Option<ComposeScreen>,
     pub is_gate: bool,

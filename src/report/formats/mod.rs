@@ -66,7 +66,7 @@ fn beside(path: &Path) -> io::Result<NamedTempFile> {
 impl Replay {
     /// Makes the links to collected files relative, so that they work among the artifacts of a build.
     /// A page links from its own `file`. Build servers read JUnit's attachments from the workspace.
-    pub fn link_from(&mut self, format: Format, file: Option<&Path>) {
+    pub(crate) fn link_from(&mut self, format: Format, file: Option<&Path>) {
         let project = std::env::current_dir().unwrap_or_default();
         self.link_base = match file.and_then(Path::parent) {
             _ if format == Format::Junit => links::workspace_root(&project),

@@ -17,7 +17,7 @@ pub enum Level {
 
 impl Level {
     /// The name in log files.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         ["debug", "info", "warn", "error", "fatal"][self as usize]
     }
 }

@@ -13,28 +13,28 @@ use super::outputs::Outputs;
 #[derive(Debug)]
 pub struct Replay {
     /// Its record, where there is one.
-    pub path: Option<PathBuf>,
-    pub progress: Progress,
+    pub(crate) path: Option<PathBuf>,
+    pub(crate) progress: Progress,
     /// What came of it.
-    pub verdict: Verdict,
+    pub(crate) verdict: Verdict,
     /// What was printed.
-    pub outputs: Outputs,
+    pub(crate) outputs: Outputs,
     /// What else was in the record.
-    pub ending: Ending,
+    pub(crate) ending: Ending,
     /// How the kitchen was called, for commands that are recommended.
-    pub program: String,
+    pub(crate) program: String,
     /// The directory from which the report links to collected files.
-    pub link_base: PathBuf,
+    pub(crate) link_base: PathBuf,
     /// On a server, what precedes the name of a collected file in its URL.
     pub(crate) file_url: Option<String>,
     pub(crate) tested: Option<Provenance>,
     /// Needed only if the run has no record to read them from.
-    pub words: StepWords,
+    pub(crate) words: StepWords,
 }
 
 impl Replay {
     /// Creates a replay that has no record and no output.
-    pub fn without_record(verdict: Verdict, progress: Progress, program: &str) -> Self {
+    pub(crate) fn without_record(verdict: Verdict, progress: Progress, program: &str) -> Self {
         Self {
             path: None,
             progress,
@@ -89,7 +89,7 @@ impl Replay {
     }
 
     /// `gate, commit 1a2b3c4, build 17`: what is known of the test besides its command.
-    pub fn describe_provenance(&self) -> String {
+    pub(crate) fn describe_provenance(&self) -> String {
         let Some(tested) = &self.tested else {
             return String::new();
         };

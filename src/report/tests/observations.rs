@@ -78,7 +78,7 @@ fn live_page(run: &mut LiveRun) -> String {
 #[test]
 fn stored_merged_and_live_pages_show_each_kind_as_text() {
     let (directory, record) = with_timeline(&all_kinds("<x>"));
-    let merged = directory.path().join(record::EVENTS);
+    let merged = directory.path().join(banquet_core::record::EVENTS);
     let merge =
         merge::Merge::read(std::slice::from_ref(&record), &Default::default(), true).unwrap();
     merge.write(&merged).unwrap();

@@ -8,6 +8,7 @@ use banquet_core::plan::and_more;
 use banquet_core::record::{Entry, Provenance};
 use banquet_core::run::Cause;
 use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{Ended, Verdict, duration};
 use clap::Args;
 use serde_json::{Value, json};
 
@@ -16,7 +17,6 @@ use crate::cli::exit::Exit;
 use crate::cli::records;
 use crate::cli::terminal::table::{self, Cell, GREEN, RED, WHITE};
 use crate::cli::terminal::{mask, streams};
-use crate::report::verdict::{Ended, Verdict, duration};
 use crate::report::{SHORT, minutes, pass_label};
 
 #[derive(Args, Clone, Debug)]

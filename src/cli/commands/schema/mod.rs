@@ -7,13 +7,13 @@ mod tests;
 use std::io::Write;
 
 use banquet_core::record::Line;
+use banquet_core::verdict::Verdict;
 use clap::{Args, ValueEnum};
 use schemars::{Schema, schema_for};
 
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::streams;
-use crate::report::verdict::Verdict;
 
 #[derive(Args, Clone, Debug)]
 pub struct Print {

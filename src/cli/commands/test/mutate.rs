@@ -14,6 +14,7 @@ use banquet_core::run::{
     Cause, CheckCoverage, Control, MutatedRun, Options, Outcome, RunHandle, Stop,
 };
 use banquet_core::verdict::rules::is_weak_pass;
+use banquet_core::verdict::text::count_of;
 
 use self::results::{Finding, Report, Warning, describe_change};
 use crate::cli::approval;
@@ -23,7 +24,6 @@ use crate::cli::exit::Exit;
 use crate::cli::run::prepare_test;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
-use crate::report::verdict::text::count_of;
 use crate::report::{Style, safe};
 
 pub fn mutate(test: &Test) -> Result<Exit, CliError> {

@@ -55,11 +55,11 @@ impl Server {
 /// What a report does for a build server.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    pub server: Server,
+    pub(crate) server: Server,
     /// Where each step is written, the file as an annotation names it.
-    pub places: Places,
+    pub(crate) places: Places,
     /// The file of the job's summary, to which GitHub's is appended; none: no summary.
-    pub summary: Option<PathBuf>,
+    pub(crate) summary: Option<PathBuf>,
 }
 
 /// Where steps are written: by subject and path of the step. The path of an instance by itself, and

@@ -3,9 +3,8 @@
 use banquet_core::matrix::WeakPass;
 use banquet_core::plan::Mutation;
 use banquet_core::run::Cause;
+use banquet_core::verdict::text::path;
 use serde::Serialize;
-
-use crate::report::verdict::text::path;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
