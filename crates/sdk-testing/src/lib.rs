@@ -25,10 +25,3 @@ pub use provisioner::{ProvisionerSubject, check_provisioner, provisioner};
 pub use requirement::{requires, requires_with};
 pub use subject::{Recorder, Subject, members, settings, unique};
 pub use verifier::{VerifierSubject, check_verifier, verifier};
-
-/// The former name of [`results`].
-#[deprecated(since = "0.2.0", note = "use `results`")]
-pub use bench::results as told;
-/// The former name of [`Report`].
-#[deprecated(since = "0.2.0", note = "use `Report`")]
-pub use checks::Report as Told;

@@ -225,14 +225,7 @@ pub trait Driver: Send + Sync {
     }
 
     /// The reason why this network fault is impossible, if that is known before the machines exist.
-    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        #[expect(deprecated)]
-        self.lacks(cx, fault)
-    }
-
-    /// The former name of [`Driver::lacks_link`], which calls it by default.
-    #[deprecated(since = "0.2.0", note = "implement and call `lacks_link`")]
-    fn lacks(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
         None
     }
 
@@ -243,14 +236,7 @@ pub trait Driver: Send + Sync {
 
     /// Words to put before a command of the workstation so that it runs in the network of the
     /// machine itself and may change it; none if only commands on the machine can do that.
-    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        #[expect(deprecated)]
-        self.network(cx, state).await
-    }
-
-    /// The former name of [`Driver::network_prefix`], which calls it by default.
-    #[deprecated(since = "0.2.0", note = "implement and call `network_prefix`")]
-    async fn network(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
         Ok(None)
     }
 

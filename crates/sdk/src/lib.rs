@@ -10,7 +10,6 @@
 mod batch;
 mod coercion;
 mod context;
-mod deprecated;
 mod driver;
 mod environment;
 mod error;
@@ -49,8 +48,6 @@ pub mod wording;
 pub use async_trait::async_trait;
 pub use batch::{Batch, Machines};
 pub use context::{Context, Mask, Platform, Plugins, Shell};
-#[expect(deprecated)]
-pub use deprecated::{Dialed, Fault, Limit};
 pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power};
 pub use environment::{Environment, Variables};
 pub use error::Finding;

@@ -31,14 +31,7 @@ pub trait Provisioner: Send + Sync {
 
     /// Whether [`Converged::changes`] can ever be other than unknown with these settings; a plan
     /// with `idempotent` is refused otherwise. The error says why and what to set.
-    fn reports_changes(&self, cx: &Context) -> Result<()> {
-        #[expect(deprecated)]
-        self.tells_changes(cx)
-    }
-
-    /// The former name of [`reports_changes`](Self::reports_changes), which calls it by default.
-    #[deprecated(since = "0.2.0", note = "implement and call `reports_changes`")]
-    fn tells_changes(&self, _cx: &Context) -> Result<()> {
+    fn reports_changes(&self, _cx: &Context) -> Result<()> {
         Err(crate::Error::unsupported(format!(
             "provisioner {} does not report changes",
             self.info().name

@@ -78,17 +78,6 @@ pub struct DockerTransport {
     pub(crate) flavor: Flavor,
 }
 
-impl DockerTransport {
-    /// The transport `dokken`, with connections of its own.
-    #[deprecated(since = "0.2.0", note = "use `Docker::dokken().transport()`")]
-    pub fn dokken() -> Self {
-        Self {
-            flavor: Flavor::Dokken,
-            ..Self::default()
-        }
-    }
-}
-
 /// Keys of kitchen-dokken's transport that transport `docker` does not have (transport/dokken.rb).
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
