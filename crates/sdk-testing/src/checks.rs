@@ -14,8 +14,8 @@ pub(super) type Outcome<T = ()> = Result<T, String>;
 /// No single check may take longer.
 const LIMIT: Duration = Duration::from_secs(300);
 
-/// Checks with their earlier names, under which existing plugins exempt them.
-const RENAMED: [(&str, &str); 1] = [("gossip makes no machine", "gossip makes nothing")];
+/// A check, and its name in protocol 1.0.
+const RENAMED: (&str, &str) = ("gossip makes no machine", "gossip makes nothing");
 
 /// A check that was done.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,9 +65,13 @@ impl<'a> Checks<'a> {
 
     /// Runs one check unless it is exempt.
     pub async fn check(&mut self, name: &'static str, work: impl Future<Output = Outcome>) {
-        let is_this_check = |exempt: &str| exempt == name || RENAMED.contains(&(name, exempt));
-        let verdict = match self.exempt.iter().find(|(exempt, _)| is_this_check(exempt)) {
+        let find = |name: &str| self.exempt.iter().find(|(exempt, _)| exempt == name);
+        let (new, old) = RENAMED;
+        let verdict = match find(name) {
             Some((_, reason)) => Verdict::Exempt(reason.clone().into_owned()),
+            None if name == new && find(old).is_some() => {
+                Verdict::Failed(format!("rename the exemption `{old}` to `{new}`"))
+            }
             None => match tokio::time::timeout(LIMIT, work).await {
                 Ok(Ok(())) => Verdict::Held,
                 Ok(Err(seen)) => Verdict::Failed(seen),

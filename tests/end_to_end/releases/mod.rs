@@ -314,21 +314,21 @@ fn old_plugin_project() -> Project {
 }
 
 #[test]
-fn results_of_protocol_1_0_reach_the_user() {
+fn fields_of_protocol_1_0_are_refused_with_their_new_names() {
     let project = old_plugin_project();
     project.kitchen("create").succeeds();
     let doctor = project.kitchen("doctor").exits(1).transcript();
-    for text in ["the lab is closed", "Open it.", "the machine has no curl"] {
-        assert!(doctor.contains(text), "{doctor}");
-    }
-    project.kitchen("package").succeeds().prints("old.box");
+    assert!(doctor.contains("Rename `faults` to `findings`"), "{doctor}");
+    let package = project.kitchen("package").transcript();
+    assert!(package.contains("Rename `path` to `image`"), "{package}");
 }
 
 #[test]
-fn a_check_is_exempt_under_its_earlier_name() {
+fn exemption_of_protocol_1_0_is_refused_with_its_new_name() {
     old_plugin_project()
         .kitchen("plugin check old --kind driver")
-        .prints("exempt  gossip makes no machine: it reserves a machine");
+        .exits(1)
+        .prints("rename the exemption `gossip makes nothing` to `gossip makes no machine`");
 }
 
 #[test]

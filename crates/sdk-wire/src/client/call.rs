@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use super::params::GIVEN;
 use super::plugin::{Dropped, Plugin, failed};
 use super::process::Process;
-use super::v1_0;
+use super::renamed;
 use crate::endpoint::{Event, Events, Heir, json, locked, parsed};
 use crate::limit::{GRACE, limit};
 use crate::message::{
@@ -98,26 +98,18 @@ impl Plugin {
         tracing::debug!(method, plugin = self.program.name, "request");
         let _call = trace::Call::begin(|| format!("{method} of the plugin {}", self.program.name));
         cx.output.debug(|| format!("call {what}")).await;
-        let mut message = v1_0::encode_request(self.hello.get(), &request)?;
-        let exchange = async {
-            loop {
-                let error = match self.converse(cx, &method, &message, &mut uses).await {
-                    Ok(result) => return Ok(result),
-                    Err(error) => error,
-                };
-                message = v1_0::retry_request(&message, &error).ok_or(error)?;
-            }
-        };
+        let exchange = self.converse(cx, &method, &request, &mut uses);
         let answer = cx.bounded(what, exchange).await;
         let result = answer.map_err(|error| failed(error, &method))?;
-        Ok(v1_0::upgrade_result(&method, result))
+        renamed::check_result(&method, &result).map_err(|error| error.while_doing(what))?;
+        Ok(result)
     }
 
     async fn converse(
         self: &Arc<Self>,
         cx: &Context,
         method: &str,
-        message: &Value,
+        request: &Request,
         uses: &mut Uses<'_>,
     ) -> Result<Value> {
         let instance = key(&cx.identity);
@@ -133,7 +125,7 @@ impl Plugin {
             method: method.to_owned(),
             alone: lease.owner.is_some(),
         });
-        let typed = super::typed::with_typed_settings(self.hello.get(), message);
+        let typed = super::typed::with_typed_settings(self.hello.get(), request);
         let call = process.endpoint.call(&typed).await?;
         let mut call = call.with_heir(heir);
         let desk = Desk::new(cx, &process, uses.connection);

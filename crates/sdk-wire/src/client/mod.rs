@@ -7,9 +7,9 @@ mod params;
 mod plugin;
 mod process;
 mod provisioner;
+mod renamed;
 mod transport;
 mod typed;
-mod v1_0;
 mod verifier;
 
 use std::sync::Arc;

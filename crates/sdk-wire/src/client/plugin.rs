@@ -8,11 +8,10 @@ use banquet_sdk::{Context, Discard, Error, ErrorKind, Result};
 use banquet_sdk_tools::Owner;
 use futures::FutureExt;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::process::{Process, Processes, Program, blocking};
-use super::{typed, v1_0};
+use super::{renamed, typed};
 use crate::endpoint::{locked, pipes};
 use crate::limit::{TIMEOUT, limit};
 use crate::message::{Initialized, InputsResult, Method, Nothing, PluginKind, Request};
@@ -42,6 +41,8 @@ impl Plugin {
         learn: impl Fn(&Initialized) + Send + Sync + 'static,
         processes: &Processes,
     ) -> Arc<Self> {
+        // An earlier release may have stored it. A new handshake then reports the old name.
+        let hello = hello.filter(|hello| renamed::check_handshake(hello).is_ok());
         Arc::new(Self {
             program: Program {
                 kind,
@@ -81,8 +82,13 @@ impl Plugin {
 
     /// Whether it answers an optional method.
     pub(super) fn has(self: &Arc<Self>, method: Method) -> bool {
-        self.hello()
-            .is_ok_and(|hello| v1_0::announced_name(hello, method.name()).is_some())
+        self.hello().is_ok_and(|hello| {
+            hello
+                .capabilities
+                .methods
+                .iter()
+                .any(|name| name == method.name())
+        })
     }
 
     pub(super) fn info(self: &Arc<Self>) -> banquet_sdk::PluginInfo {
@@ -107,9 +113,10 @@ impl Plugin {
         let Ok(hello) = self.hello() else {
             return Ok(());
         };
-        hello.schema.as_ref().map_or(Ok(()), |schema| {
-            typed::check(schema, &v1_0::settings_to_check(hello, &cx.section))
-        })
+        hello
+            .schema
+            .as_ref()
+            .map_or(Ok(()), |schema| typed::check(schema, &cx.section))
     }
 
     /// A process that takes a request. Where one must be started, that goes on by itself when this
@@ -175,27 +182,13 @@ impl Plugin {
     }
 
     /// Asks a question and blocks the thread until it is answered.
-    #[expect(clippy::needless_pass_by_value, reason = "it is called like `call`")]
     pub(super) fn question<T>(self: &Arc<Self>, cx: &Context, request: Request) -> Result<T>
-    where
-        T: DeserializeOwned + Send + 'static,
-    {
-        let method = request.method();
-        let message = v1_0::encode_request(self.hello.get(), &request)?;
-        let answer = self.ask(cx, &method, message.clone());
-        answer.or_else(|error| match v1_0::retry_request(&message, &error) {
-            Some(retry) => self.ask(cx, &method, retry),
-            None => Err(error),
-        })
-    }
-
-    fn ask<T>(self: &Arc<Self>, cx: &Context, asked: &str, message: Value) -> Result<T>
     where
         T: DeserializeOwned + Send + 'static,
     {
         let plugin = self.clone();
         let cx = cx.clone();
-        let method = asked.to_owned();
+        let method = request.kind().name();
         blocking(async move {
             let limit = limit(TIMEOUT);
             let answered = async {
@@ -203,7 +196,7 @@ impl Plugin {
                 lease.process.heed(&cx);
                 let _hurry = lease.process.endpoint.unread.hurry();
                 lease.begin();
-                let typed = typed::with_typed_settings(plugin.hello.get(), &message);
+                let typed = typed::with_typed_settings(plugin.hello.get(), &request);
                 let call = lease.process.endpoint.call(&typed).await?;
                 let answer = call.answer(&Discard).await;
                 lease.finish();
@@ -216,7 +209,7 @@ impl Plugin {
                     .hint(format!("{} gives it more seconds.", TIMEOUT.0)))
             })
         })
-        .map_err(|error| failed(error, asked))
+        .map_err(|error| failed(error, method))
     }
 }
 

@@ -174,6 +174,8 @@ impl Process {
             return Err(Error::unsupported(message)
                 .hint("Plugin and kitchen must have the same major version of the protocol: install another version of either."));
         }
+        super::renamed::check_handshake(&hello)
+            .map_err(|error| error.while_doing(format!("start {title}")))?;
         if plugin.kind == PluginKind::Transport && !hello.capabilities.concurrent {
             return Err(Error::unsupported(format!(
                 "{title} does not announce `concurrent`, which a transport must"

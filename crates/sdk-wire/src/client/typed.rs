@@ -65,7 +65,7 @@ fn unquote(schema: &Value, value: &mut Value) {
     }
 }
 
-pub(super) fn types(schema: &Value) -> Vec<&str> {
+fn types(schema: &Value) -> Vec<&str> {
     match schema.get("type") {
         Some(Value::String(one)) => vec![one],
         Some(Value::Array(many)) => many.iter().filter_map(Value::as_str).collect(),

@@ -89,7 +89,6 @@ pub struct InputsResult {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PackageResult {
     /// Tag, id or file of the image.
-    #[serde(alias = "path")]
     pub image: String,
     /// The new state; without it the state stays as it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
