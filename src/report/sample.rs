@@ -10,7 +10,7 @@ use banquet_core::run::{
     RunVerdict, Sample,
 };
 use banquet_sdk::names::RunId;
-use banquet_sdk::{CaseStatus, Stream, TestCase};
+use banquet_sdk::{Stream, TestCase};
 use jiff::Timestamp;
 
 /// Says what happens, a second apart.
@@ -267,13 +267,7 @@ pub fn cluster() -> SampleRun {
         .prints(place(web, web2, &[4]), "expected 200, got 500")
         .add(EventKind::TestFinished {
             place: place(web, web2, &[4]),
-            case: TestCase {
-                broken: false,
-                name: "answers".into(),
-                status: CaseStatus::Failed,
-                duration: None,
-                message: Some("500".into()),
-            },
+            case: TestCase::failed("answers", "500"),
         })
         .ends(place(web, web2, &[4]), "verify", Outcome::Failed(no()))
         .stepped(

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use banquet_sdk::names::{Claim, NotAName};
 use banquet_sdk::{
-    Changes, Context, Converged, Delay, Error, Finding, Identity, Links, Orphan, Output, Peer,
-    Peers, Platform, Plugins, Section, TestCase, Transport,
+    CaseStatus, Changes, Context, Converged, Delay, Error, Finding, Identity, Links, Orphan,
+    Output, Peer, Peers, Platform, Plugins, Section, SkipReason, TestCase, Transport,
 };
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
@@ -272,19 +272,33 @@ impl From<wire::ConvergeResult> for Converged {
 
 impl From<TestCase> for wire::Case {
     fn from(case: TestCase) -> Self {
+        let mut message = case.message;
+        if let Some(code) = case.exit_code
+            && message.as_deref().and_then(read_exit_code) != Some(code)
+        {
+            let rest = message.map(|text| format!("\n{text}")).unwrap_or_default();
+            message = Some(format!("exit code {code}{rest}"));
+        }
         Self {
             name: case.name,
             status: case.status,
             duration: case.duration.map(|it| it.as_secs_f64()),
-            message: case.message,
+            message,
             broken: case.broken,
         }
     }
 }
 
+/// The protocol has no fields for the exit code and the reason for skipping, so the message carries them.
 impl From<wire::Case> for TestCase {
     fn from(case: wire::Case) -> Self {
+        let message = case.message.as_deref();
         Self {
+            exit_code: message.and_then(read_exit_code),
+            skip_reason: match case.status {
+                CaseStatus::Skipped => message.and_then(read_skip_reason),
+                CaseStatus::Passed | CaseStatus::Failed => None,
+            },
             name: case.name,
             status: case.status,
             duration: case.duration.map(seconds),
@@ -294,6 +308,22 @@ impl From<wire::Case> for TestCase {
     }
 }
 
+fn read_exit_code(message: &str) -> Option<i32> {
+    let first_line = message.lines().next()?;
+    first_line.strip_prefix("exit code ")?.parse().ok()
+}
+
+fn read_skip_reason(message: &str) -> Option<SkipReason> {
+    if message == "it ran, but checks nothing" {
+        return Some(SkipReason::ChecksNothing);
+    }
+    let (reason, remedy) = message.strip_prefix("left out: ")?.split_once('\n')?;
+    Some(SkipReason::LeftOut {
+        reason: reason.into(),
+        remedy: remedy.into(),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::Path;
@@ -301,6 +331,36 @@ mod tests {
     use banquet_sdk::{ContainerTarget, Target};
 
     use super::*;
+
+    fn send(case: TestCase) -> TestCase {
+        wire::Case::from(case).into()
+    }
+
+    #[test]
+    fn exit_code_of_a_case_travels_in_the_first_line() {
+        for message in ["exit code 7\nrefused", "refused"] {
+            let mut case = TestCase::failed("curl", message);
+            case.exit_code = Some(7);
+            let arrived = send(case);
+            assert_eq!(arrived.exit_code, Some(7));
+            assert_eq!(arrived.message.as_deref(), Some("exit code 7\nrefused"));
+        }
+        let quoting = TestCase::failed("curl", "expected exit code 7");
+        assert_eq!(send(quoting).exit_code, None);
+    }
+
+    #[test]
+    fn reason_for_skipping_travels_in_the_message() {
+        let left_out = SkipReason::LeftOut {
+            reason: "no such host".into(),
+            remedy: "Add it.".into(),
+        };
+        for reason in [SkipReason::ChecksNothing, left_out] {
+            let mut case = TestCase::whole("play");
+            case.skip(reason);
+            assert_eq!(send(case.clone()), case);
+        }
+    }
 
     #[test]
     fn a_context_arrives_as_it_was() {

@@ -16,6 +16,9 @@ const CANCELLED: i64 = -32800;
 /// Any error of a plugin.
 const FAILED: i64 = -32000;
 
+/// The protocol has no field for [`Error::has_changes`], so advice that begins like this stands for it.
+const CHANGES_ADVICE: &str = "Before it failed, it changed: ";
+
 impl ErrorObject {
     /// The request was cancelled.
     pub(crate) fn cancelled() -> Self {
@@ -90,6 +93,10 @@ impl From<ErrorObject> for Error {
         Self {
             kind,
             message: error.message,
+            has_changes: data
+                .advice
+                .iter()
+                .any(|advice| advice.starts_with(CHANGES_ADVICE)),
             hints: data.advice,
             key: data.key,
             residue: match data.residue.0 {
@@ -110,7 +117,7 @@ mod tests {
 
     #[test]
     fn an_error_arrives_as_it_was() {
-        let mut error = Error::config("/image", "no such image").hint("Look.");
+        let mut error = Error::config("/image", "no such image").with_changes(&["a".into()]);
         error.exit_code = Some(3);
         error.lost = true;
         error.missing = true;

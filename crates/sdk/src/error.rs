@@ -10,9 +10,6 @@ use crate::wording;
 /// Shorthand for the result of every call of a plugin.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// Changes travel as a hint, so that they reach the user and pass through the plugin protocol.
-const CHANGES_HINT: &str = "Before it failed, it changed: ";
-
 /// The cause of an error. It decides the exit code of the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -65,6 +62,8 @@ pub struct Error {
     pub lost: bool,
     /// Whether a path of the workstation is missing, which an earlier step may still create.
     pub missing: bool,
+    /// Whether a converge changed something before it failed. `idempotent` then fails without a retry.
+    pub has_changes: bool,
 }
 
 impl Error {
@@ -79,6 +78,7 @@ impl Error {
             exit_code: None,
             lost: false,
             missing: false,
+            has_changes: false,
         }
     }
 
@@ -145,15 +145,14 @@ impl Error {
         self
     }
 
-    /// Reports what a converge changed before it failed. `idempotent` then fails without a retry.
+    /// Sets [`Error::has_changes`], and lists the changes in a hint.
     #[must_use]
-    pub fn with_changes(self, changes: &[String]) -> Self {
-        self.hint(format!("{CHANGES_HINT}{}", changes.join("; ")))
-    }
-
-    /// Whether it was made with [`Error::with_changes`].
-    pub fn has_changes(&self) -> bool {
-        self.hints.iter().any(|hint| hint.starts_with(CHANGES_HINT))
+    pub fn with_changes(mut self, changes: &[String]) -> Self {
+        self.has_changes = true;
+        self.hint(format!(
+            "Before it failed, it changed: {}",
+            changes.join("; ")
+        ))
     }
 
     /// Says what is left behind.

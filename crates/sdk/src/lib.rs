@@ -68,12 +68,14 @@ pub use relay::{Exchange, ExchangeFailure, Relay, RelayPlace};
 pub use retry::Retry;
 pub use section::{Alternative, Origin, PluginInfo, Section, WeakSetting};
 pub use services::{
-    CRASH_LOOP, Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE,
-    Services, UNPUBLISHED_PORTS,
+    Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE, Services,
+    UNPUBLISHED_PORTS,
 };
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
 pub use status::Status;
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};
 pub use transport::{Connection, Exec, ExitStatus, LoginCommand, PortStream, Stdin, Transport};
-pub use verifier::{BatchVerifier, CaseStatus, TestCase, Tests, Verifier, VerifierKeys};
+pub use verifier::{
+    BatchVerifier, CaseStatus, SkipReason, TestCase, Tests, Verifier, VerifierKeys,
+};

@@ -23,9 +23,6 @@ pub const SERVICE_ADDRESSES: &str = "service_addresses";
 /// The note that precedes the output of a service in a run. Reports keep what follows off the terminal.
 pub const SERVICE_OUTPUT_NOTE: &str = "output of the service:";
 
-/// Begins the text of [`Health::Exited`] for a service that has used up its restarts.
-pub const CRASH_LOOP: &str = "crashes in a loop";
-
 /// The condition of a service. Each text continues the sentence "the service …".
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -40,6 +37,8 @@ pub enum Health {
     Down(String),
     /// It has ended, although it should run.
     Exited(String),
+    /// It keeps ending, and has used up its restarts.
+    CrashLoop(String),
 }
 
 /// A place in the output of a service.

@@ -21,6 +21,21 @@ pub enum CaseStatus {
     Skipped,
 }
 
+/// A reason for skipping a test that affects the verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SkipReason {
+    /// It ran but cannot fail, such as a task that only prints. If a batch has no other test, its
+    /// verify is a weak pass instead of a failure.
+    ChecksNothing,
+    /// The user expects it to run, so its verify is a weak pass.
+    LeftOut {
+        /// Why it did not run, in one line.
+        reason: String,
+        /// What to do.
+        remedy: String,
+    },
+}
+
 /// One test as the verifier's tool counts them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct TestCase {
@@ -38,6 +53,12 @@ pub struct TestCase {
     /// a crash), and not because of what it checks. `expect_failure` does not accept such a test.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub broken: bool,
+    /// The exit code of a failed test that was a single command, for `expect_failure`. It is not stored.
+    #[serde(skip)]
+    pub exit_code: Option<i32>,
+    /// Set by [`TestCase::skip`]. It is not stored.
+    #[serde(skip)]
+    pub skip_reason: Option<SkipReason>,
 }
 
 impl TestCase {
@@ -49,6 +70,8 @@ impl TestCase {
             duration: None,
             message: None,
             broken: false,
+            exit_code: None,
+            skip_reason: None,
         }
     }
 
@@ -71,6 +94,21 @@ impl TestCase {
             broken: true,
             ..Self::failed(name, message)
         }
+    }
+
+    /// Marks it as skipped, with a message that gives the reason.
+    pub fn skip(&mut self, reason: SkipReason) {
+        self.status = CaseStatus::Skipped;
+        self.message = Some(match &reason {
+            SkipReason::ChecksNothing => "it ran, but checks nothing".into(),
+            SkipReason::LeftOut { reason, remedy } => format!("left out: {reason}\n{remedy}"),
+        });
+        self.skip_reason = Some(reason);
+    }
+
+    /// Whether it ran, even if it is skipped because it checks nothing.
+    pub fn has_run(&self) -> bool {
+        self.status != CaseStatus::Skipped || self.skip_reason == Some(SkipReason::ChecksNothing)
     }
 }
 

@@ -115,7 +115,10 @@ pub(crate) async fn run_script(bench: &Bench<'_>, name: String, code: &str) -> R
     } else {
         let last = out.lines().last().map(|line| format!(": {line}"));
         let code = format!("exit code {}", status.0);
-        TestCase::failed(name, code + &last.unwrap_or_default())
+        TestCase {
+            exit_code: Some(status.0),
+            ..TestCase::failed(name, code + &last.unwrap_or_default())
+        }
     };
     case.broken = !status.is_own_code();
     case.duration = Some(started.elapsed());

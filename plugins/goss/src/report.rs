@@ -51,11 +51,9 @@ fn case(outcome: &Outcome) -> TestCase {
         _ => (CaseStatus::Failed, Some(said.to_owned())),
     };
     TestCase {
-        name,
-        status,
         duration: Some(Duration::from_nanos(outcome.duration)),
         message,
-        broken: false,
+        ..TestCase::new(name, status)
     }
 }
 

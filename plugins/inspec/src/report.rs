@@ -52,11 +52,9 @@ pub(crate) fn cases(text: &str) -> Result<Vec<TestCase>> {
             .filter(|status| *status != "loaded")
         {
             all.push(TestCase {
-                name: format!("profile {}", profile.name),
-                status: status_of(status),
-                duration: None,
                 message: profile.status_message,
                 broken: status_of(status) == CaseStatus::Failed,
+                ..TestCase::new(format!("profile {}", profile.name), status_of(status))
             });
         }
         for control in profile.controls {
@@ -96,8 +94,6 @@ fn case(control: &str, outcome: Outcome) -> TestCase {
         .map(|text| text.trim().to_owned())
         .filter(|text| !text.is_empty());
     TestCase {
-        name,
-        status,
         broken: status == CaseStatus::Failed
             && (outcome.status == "error" || outcome.exception.is_some()),
         duration: outcome.run_time.and_then(cases::seconds),
@@ -106,6 +102,7 @@ fn case(control: &str, outcome: Outcome) -> TestCase {
             CaseStatus::Skipped => said,
             CaseStatus::Failed => Some(said.unwrap_or(outcome.status)),
         },
+        ..TestCase::new(name, status)
     }
 }
 

@@ -33,11 +33,10 @@ fn case(node: Node<'_, '_>) -> TestCase {
     let broken = attribute("description").starts_with("Error occurred in ")
         || message.starts_with("This test should run but it did not");
     TestCase {
-        name: attribute("name").into(),
-        status,
         duration: attribute("time").parse().ok().and_then(seconds),
         message: Some(message).filter(|it| !it.is_empty()),
         broken: broken && status == CaseStatus::Failed,
+        ..TestCase::new(attribute("name"), status)
     }
 }
 

@@ -90,6 +90,8 @@ fn case(example: Example) -> TestCase {
             Status::Pending => example.pending_message,
             Status::Failed => Some(example.exception.map_or("failed".into(), words)),
         },
+        exit_code: None,
+        skip_reason: None,
     }
 }
 
@@ -110,15 +112,17 @@ pub(crate) fn results(
     status: ExitStatus,
     report: Result<String>,
 ) -> Result<Vec<TestCase>> {
-    let exit = format!("exit code {}", status.0);
     match (report, config.custom()) {
         (Ok(text), _) => Ok(cases::with_exit(cases(&text)?, "rspec", status)),
         (Err(_), Some(command)) => {
             let name = command.trim().lines().next().unwrap_or("command");
-            Ok(vec![match status.success() {
-                true => TestCase::new(name, CaseStatus::Passed),
-                false if status.is_own_code() => TestCase::failed(name, exit),
-                false => TestCase::broken(name, exit),
+            if status.success() {
+                return Ok(vec![TestCase::new(name, CaseStatus::Passed)]);
+            }
+            Ok(vec![TestCase {
+                broken: !status.is_own_code(),
+                exit_code: Some(status.0),
+                ..TestCase::failed(name, format!("exit code {}", status.0))
             }])
         }
         (Err(error), None) if status.success() => Err(error),

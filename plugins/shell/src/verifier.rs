@@ -146,20 +146,15 @@ impl Verifier for Shell {
                 error.exit_code = Some(status.0);
                 Err(error)
             }
-            _ => Ok(vec![TestCase {
-                name,
-                status: if passed {
-                    CaseStatus::Passed
-                } else {
-                    CaseStatus::Failed
-                },
+            _ if passed => Ok(vec![TestCase {
                 duration: Some(started.elapsed()),
-                broken: !passed && (config.tap || !config.junit.0.is_empty()),
-                message: if passed {
-                    None
-                } else {
-                    Some(why(cx, connection, &config, status).await)
-                },
+                ..TestCase::new(name, CaseStatus::Passed)
+            }]),
+            _ => Ok(vec![TestCase {
+                duration: Some(started.elapsed()),
+                broken: config.tap || !config.junit.0.is_empty(),
+                exit_code: Some(status.0),
+                ..TestCase::failed(name, why(cx, connection, &config, status).await)
             }]),
         }
     }

@@ -30,13 +30,7 @@ fn hostile() -> SampleRun {
         .prints(at(), &"x".repeat(10_000_000))
         .add(EventKind::TestFinished {
             place: at(),
-            case: banquet_sdk::TestCase {
-                broken: false,
-                name: text.into(),
-                status: banquet_sdk::CaseStatus::Failed,
-                duration: None,
-                message: Some(format!("{text}\n{text}")),
-            },
+            case: banquet_sdk::TestCase::failed(text, format!("{text}\n{text}")),
         });
     let no = || Outcome::Failed(failure(Cause::Verify, text));
     sample
@@ -106,11 +100,8 @@ fn answers(place: Place, status: banquet_sdk::CaseStatus) -> EventKind {
     EventKind::TestFinished {
         place,
         case: banquet_sdk::TestCase {
-            broken: false,
-            name: "answers".into(),
             status,
-            duration: None,
-            message: Some("500".into()),
+            ..banquet_sdk::TestCase::failed("answers", "500")
         },
     }
 }

@@ -1,10 +1,9 @@
 //! The verifier `playbooks`, which tests all members of a step at once, as Ansible does.
 
 use banquet_sdk::{
-    Batch, BatchVerifier, CaseStatus, Connection, Context, PluginInfo, Result, State, TestCase,
+    Batch, BatchVerifier, Connection, Context, PluginInfo, Result, SkipReason, State, TestCase,
     Verifier, async_trait,
 };
-use banquet_sdk_tools::cases::CHECKS_NOTHING;
 
 pub struct Playbooks;
 
@@ -17,10 +16,11 @@ struct Settings {
 fn run_playbook(cx: &Context) -> Result<Vec<TestCase>> {
     let Settings { playbook } = cx.config()?;
     Ok(match playbook.trim_end_matches(".yml") {
-        "debug" => vec![TestCase {
-            message: Some(CHECKS_NOTHING.into()),
-            ..TestCase::new("debug", CaseStatus::Skipped)
-        }],
+        "debug" => {
+            let mut case = TestCase::whole("debug");
+            case.skip(SkipReason::ChecksNothing);
+            vec![case]
+        }
         suite if suite == cx.identity.suite => vec![TestCase::whole(&playbook)],
         _ => Vec::new(),
     })

@@ -2,7 +2,6 @@
 
 use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
 
-use super::plugins::exit_code_in;
 use crate::event::{self, Cause};
 use crate::matrix::{Kind, Step};
 
@@ -100,7 +99,7 @@ impl Failure {
         Self {
             cause,
             kind: FailureKind::Ordinary,
-            exit_code: error.exit_code.or_else(|| exit_code_in(&error.message)),
+            exit_code: error.exit_code,
             message: error.message,
             hints: error.hints.into_iter().chain(left).collect(),
             verdict: false,

@@ -1,7 +1,6 @@
 //! How a piece of work has ended. The released `Outcome` and `Failure` of events are made from these.
 
 mod failure;
-pub(crate) mod plugins;
 
 pub(crate) use failure::{Failure, FailureKind};
 

@@ -51,8 +51,6 @@ fn case(node: Node<'_, '_>) -> TestCase {
     };
     let (status, message) = ending(node);
     TestCase {
-        name,
-        status,
         // Some tools write thousands with commas.
         duration: attribute("time")
             .replace(',', "")
@@ -61,6 +59,7 @@ fn case(node: Node<'_, '_>) -> TestCase {
             .and_then(seconds),
         message,
         broken: node.children().any(|child| is(&child, "error")),
+        ..TestCase::new(name, status)
     }
 }
 

@@ -15,15 +15,6 @@ use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
 
 use crate::text::{self, Encoding};
 
-/// The message of a skipped case that ran but cannot fail, such as a task that only prints. If a batch
-/// has no other case, its verify is a weak pass instead of a failure. Plugins send it, so it must not change.
-pub const CHECKS_NOTHING: &str = "it ran, but checks nothing";
-
-/// Begins the message of a skipped case that the user expects to run, which makes its verify a weak
-/// pass. The reason follows, and on a second line the remedy.
-#[doc(hidden)]
-pub const LEFT_OUT: &str = "left out: ";
-
 /// A larger report is not read, in bytes.
 const LARGEST: u64 = 64 << 20;
 

@@ -32,9 +32,13 @@ def list_failed_items(data: dict[str, Any]) -> list[dict[str, Any]]:
     return [item for item in items if isinstance(item, dict) and item.get("failed")]
 
 
-def is_command_missing(data: dict[str, Any]) -> bool:
+def find_exit_code(data: dict[str, Any]) -> int | None:
     failed = list_failed_items(data)
-    return is_command_missing(failed[0]) if failed else str(data.get("rc")) == "127"
+    if failed:
+        return find_exit_code(failed[0])
+    code = str(data.get("rc"))
+    # A module may return anything as `rc`, and Windows has codes beyond 31 bits.
+    return int(code) if re.fullmatch(r"-?[1-9][0-9]{0,8}", code) else None
 
 
 def describe_failure(data: dict[str, Any]) -> str:
@@ -229,7 +233,7 @@ class CallbackModule(CallbackBase):
                 "was_deselected": status == "skipped" and was_deselected(task, data),
                 "changed": bool(data.get("changed")),
                 "message": describe_failure(data)[:LONGEST_MESSAGE] if has_failed else None,
-                "is_command_missing": is_command_missing(data),
+                "exit_code": find_exit_code(data),
                 "seconds": now - self._started.pop((name, task._uuid), now),
             }
         )

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
-use banquet_sdk_tools::cases::{CHECKS_NOTHING, LEFT_OUT};
+use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, SkipReason, TestCase};
 use serde::Deserialize;
+
+const COMMAND_NOT_FOUND: i32 = 127;
 
 /// Messages of Ansible that mean that a task is wrong, and not the host.
 const MISTAKES: [&str; 6] = [
@@ -74,9 +75,8 @@ struct Task {
     #[serde(default)]
     was_deselected: bool,
     message: Option<String>,
-    /// Whether the task, or the first failed item of its loop, exited with 127.
-    #[serde(default)]
-    is_command_missing: bool,
+    /// The exit code of the task's command, or of the first failed item of its loop, unless it is 0.
+    exit_code: Option<i32>,
     seconds: f64,
 }
 
@@ -182,7 +182,8 @@ impl Task {
 
     fn to_case(&self) -> TestCase {
         let message = self.message.clone().unwrap_or_default();
-        let is_mistake = self.is_command_missing || MISTAKES.iter().any(|it| message.contains(it));
+        let is_mistake = self.exit_code == Some(COMMAND_NOT_FOUND)
+            || MISTAKES.iter().any(|it| message.contains(it));
         let mut case = match self.status {
             Status::Ok => TestCase::new(&self.name, CaseStatus::Passed),
             Status::Skipped | Status::Ignored => TestCase::new(&self.name, CaseStatus::Skipped),
@@ -192,6 +193,7 @@ impl Task {
         if self.status == Status::Ignored {
             case.message = Some(format!("the playbook ignored its failure: {message}"));
         }
+        case.exit_code = self.exit_code;
         case.duration = Duration::try_from_secs_f64(self.seconds).ok();
         case
     }
@@ -253,10 +255,9 @@ impl Report {
         let mut cases = self.list_cases(suite);
         for omission in self.omissions_for(suite) {
             let (reason, remedy) = omission.explain(&self.playbook);
-            cases.push(TestCase {
-                message: Some(format!("{LEFT_OUT}{reason}\n{remedy}")),
-                ..TestCase::new(format!("play {}", omission.play), CaseStatus::Skipped)
-            });
+            let mut case = TestCase::new(format!("play {}", omission.play), CaseStatus::Skipped);
+            case.skip(SkipReason::LeftOut { reason, remedy });
+            cases.push(case);
         }
         if let Some(cause) = self.stopping_task().filter(|_| failure.is_none()) {
             let case = cause.to_case();
@@ -283,7 +284,7 @@ impl Report {
                 .iter_mut()
                 .filter(|it| it.status == CaseStatus::Passed)
             {
-                (case.status, case.message) = (CaseStatus::Skipped, Some(CHECKS_NOTHING.into()));
+                case.skip(SkipReason::ChecksNothing);
             }
             return cases;
         };
@@ -369,7 +370,7 @@ mod tests {
         for (message, is_missing) in [("exit code 127\nfrom `fail`", false), ("not found", true)] {
             let task = serde_json::json!({
                 "host": "db", "name": "check", "action": "shell", "status": "failed", "seconds": 0,
-                "changed": false, "run_once": false, "message": message, "is_command_missing": is_missing,
+                "changed": false, "run_once": false, "message": message, "exit_code": is_missing.then_some(127),
             });
             assert_eq!(
                 Task::deserialize(task).unwrap().to_case().broken,

@@ -1,6 +1,6 @@
 //! The health of a service's container.
 
-use banquet_sdk::{CRASH_LOOP, Error, Health, Result, Status};
+use banquet_sdk::{Error, Health, Result, Status};
 use banquet_sdk_tools::compose::Lifetime;
 use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
@@ -55,7 +55,7 @@ impl Subject {
         let restarts = u32::try_from(found.restart_count.unwrap_or_default()).ok();
         Ok(Finding {
             health: if let Some(how) = self.describe_crash_loop(&found) {
-                Health::Exited(how)
+                Health::CrashLoop(how)
             } else if has_ended {
                 self.health_after_exit(engine, &found).await
             } else {
@@ -78,7 +78,9 @@ impl Subject {
         let is_over_limit = count > self.max_restarts?.into() && state.restarting == Some(true);
         let has_given_up = count > 0 && code != 0 && container::has_ended(found);
         (is_over_limit || has_given_up).then(|| {
-            format!("{CRASH_LOOP}: it has ended with exit code {code} again, at restart {count}")
+            format!(
+                "crashes in a loop: it has ended with exit code {code} again, at restart {count}"
+            )
         })
     }
 
@@ -120,7 +122,7 @@ impl Subject {
 
     pub(super) fn failure(&self, finding: &Finding) -> Option<StartError> {
         match &finding.health {
-            Health::Exited(how) if how.starts_with(CRASH_LOOP) => Some(self.start_error(how, None)),
+            Health::CrashLoop(how) => Some(self.start_error(how, None)),
             Health::Exited(how) => {
                 let hint = "If it may exit, give its suite `driver: {allow_exit: true}`.";
                 let is_job = self.lifetime == Lifetime::OneShot;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{CRASH_LOOP, Health};
+use banquet_sdk::Health;
 use banquet_sdk_tools::tasks::try_join_all;
 use tokio::time::Instant;
 
@@ -60,7 +60,7 @@ impl Subject {
                 (Patience::UntilSteady { max_restarts }, Some(count), Health::NotReady(how))
                     if count > max_restarts =>
                 {
-                    let how = format!("{CRASH_LOOP}: it {how}, at restart {count}");
+                    let how = format!("crashes in a loop: it {how}, at restart {count}");
                     let hint = "If it needs more attempts, raise `max_restarts` of its driver.";
                     return Err(self.start_error(&how, Some(hint)));
                 }

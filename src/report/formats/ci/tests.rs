@@ -125,13 +125,7 @@ fn says(text: &str) -> SampleRun {
         })
         .add(banquet_core::run::EventKind::TestFinished {
             place: at(),
-            case: banquet_sdk::TestCase {
-                broken: false,
-                name: text.into(),
-                status: banquet_sdk::CaseStatus::Failed,
-                duration: None,
-                message: Some(text.into()),
-            },
+            case: banquet_sdk::TestCase::failed(text, text),
         })
         .ends(at(), "converge", Outcome::Failed(failure()))
         .finished("web", Outcome::Failed(failure()))

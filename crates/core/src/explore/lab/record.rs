@@ -188,13 +188,7 @@ impl Record {
         let title = format!("{} {}", finding.rule, finding.members.join(" "));
         let failure = Failure::new(Cause::Verify, &finding.message)
             .hint(format!("Reproducer: {}", finding.reproducer));
-        let case = TestCase {
-            name: finding.fault.clone(),
-            status: CaseStatus::Failed,
-            duration: None,
-            message: None,
-            broken: false,
-        };
+        let case = TestCase::new(&finding.fault, CaseStatus::Failed);
         self.add(EventKind::StepStarted {
             place: place.clone(),
             title: title.clone(),

@@ -6,7 +6,6 @@ use super::machines::ClusterMachines;
 use crate::event::Cause;
 use crate::matrix::Kind;
 use crate::outcome::Failure;
-use crate::outcome::plugins::has_run;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::seat::{Reply, Request};
@@ -100,7 +99,7 @@ pub(crate) async fn run_batch(
             .verify_batch(&batch)
             .await;
         let mut all_cases = results.iter().flatten().flatten();
-        let has_batch_tests = all_cases.any(has_run);
+        let has_batch_tests = all_cases.any(TestCase::has_run);
         let reply = |cases| Reply::Verified {
             cases,
             has_batch_tests,

@@ -13,7 +13,6 @@ use super::seat::Seat;
 use crate::event::Cause;
 use crate::matrix::TimeLimit;
 use crate::outcome::Failure;
-use crate::outcome::plugins::exit_code_of;
 use crate::run::members::ports::table::Forwarded;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
@@ -123,7 +122,7 @@ impl Scope {
     /// Keeps the message and the exit code of a failed test for `expect_failure`.
     pub fn capture_case(&self, case: &TestCase) {
         if let Some(message) = &case.message {
-            self.capture(exit_code_of(case), message);
+            self.capture(case.exit_code, message);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use banquet_sdk::{CRASH_LOOP, Health, NETWORK_OWNER, Services};
+use banquet_sdk::{Health, NETWORK_OWNER, Services};
 use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::tasks::join_all;
 use tokio::time::{Instant, sleep};
@@ -74,8 +74,8 @@ pub(crate) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Hea
     }
     let has_ended = matches!(health, Health::Finished | Health::Down(_));
     job.services.set_ended(suite, has_ended);
-    if let Health::Exited(how) = &health {
-        job.services.record_exit(exit_failure(job, suite, how));
+    if let Some(failure) = exit_failure(job, suite, &health) {
+        job.services.record_exit(failure);
     }
     Ok(health)
 }
@@ -92,17 +92,24 @@ pub(crate) async fn wait_while_starting(job: &Job<'_>, member: &Member) -> Resul
     Ok(())
 }
 
-fn exit_failure(job: &Job<'_>, suite: &str, how: &str) -> Failure {
+fn exit_failure(job: &Job<'_>, suite: &str, health: &Health) -> Option<Failure> {
     let cluster = job.task.cluster.as_ref();
     let cluster = cluster.map_or(job.task.subject.name(), |it| &it.name);
-    let failure = Failure::new(Cause::Verify, format!("the service {suite} {how}"));
-    if how.starts_with(CRASH_LOOP) {
-        return failure.hint("If it needs more attempts, raise `max_restarts` of its driver.");
-    }
-    failure.hint(format!(
-        "No step has stopped it. If it may exit, give its suite `driver: {{allow_exit: true}}`. \
-         `kitchen create {cluster}` starts it again."
-    ))
+    let (how, hint) = match health {
+        Health::CrashLoop(how) => (
+            how,
+            "If it needs more attempts, raise `max_restarts` of its driver.".into(),
+        ),
+        Health::Exited(how) => (
+            how,
+            format!(
+                "No step has stopped it. If it may exit, give its suite `driver: {{allow_exit: true}}`. \
+                 `kitchen create {cluster}` starts it again."
+            ),
+        ),
+        _ => return None,
+    };
+    Some(Failure::new(Cause::Verify, format!("the service {suite} {how}")).hint(hint))
 }
 
 /// Whether the kitchen itself may have ended the service, or the one whose network it shares.

@@ -86,7 +86,9 @@ async fn find_exit(
             .health(&quiet_context(job, member), &member.state())
             .await?
         {
-            Health::Exited(how) if !job.dialer().is_down(member) => Some(how),
+            Health::Exited(how) | Health::CrashLoop(how) if !job.dialer().is_down(member) => {
+                Some(how)
+            }
             _ => None,
         },
     )

@@ -1,11 +1,10 @@
 //! `verify`: runs the verifier, and reports its test cases.
 
-use banquet_sdk::{CaseStatus, Context, Placement, State, TestCase, Tests};
+use banquet_sdk::{CaseStatus, Context, Placement, SkipReason, State, TestCase, Tests};
 use banquet_sdk_tools::lookup::{Lookup, shown};
 
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::event::NO_TEST;
-use crate::outcome::plugins::explain_left_out;
 use crate::step::*;
 use crate::steps::checks::reports::check_cases;
 use crate::timeline::Observed;
@@ -134,11 +133,13 @@ async fn report_cases(
             report_case(machine, case.clone()).await;
         }
     }
-    for (message, help) in cases.iter().filter_map(explain_left_out) {
-        machine.evidence().record(Observed::TestsLeftOut {
-            message: message.into(),
-            help: help.into(),
-        });
+    for case in cases {
+        if let Some(SkipReason::LeftOut { reason, remedy }) = &case.skip_reason {
+            machine.evidence().record(Observed::TestsLeftOut {
+                message: reason.clone(),
+                help: remedy.clone(),
+            });
+        }
     }
     if cases.iter().all(|it| it.status == CaseStatus::Skipped) {
         if !has_batch_tests {

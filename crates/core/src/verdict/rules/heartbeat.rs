@@ -10,11 +10,19 @@ use super::trouble::{
 use crate::event::Cause;
 use crate::matrix::Heartbeat;
 use crate::outcome::Failure;
-use crate::outcome::plugins::exit_code_in;
 use crate::timeline::{Period, Unsteady};
 
 /// How long a heartbeat or workload without `max_outage` waits for the service at its end.
 pub const RECOVERY_LIMIT: u64 = 10_000_000;
+
+/// The last exit code that the error of an outage names. The timeline stores only its text.
+fn exit_code_in(error: &str) -> Option<i32> {
+    let (_, rest) = error.rsplit_once("exit code ")?;
+    rest.split(|letter: char| !letter.is_ascii_digit())
+        .next()?
+        .parse()
+        .ok()
+}
 
 fn to_micros(limit: Option<Duration>) -> Option<u64> {
     limit.map(|it| u64::try_from(it.as_micros()).unwrap_or(u64::MAX))

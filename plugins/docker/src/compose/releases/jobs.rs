@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{CRASH_LOOP, Error, ErrorKind, Health, Result};
+use banquet_sdk::{Error, ErrorKind, Health, Result};
 use tokio::time::{Instant, sleep};
 
 use crate::compose::health::Subject;
@@ -25,11 +25,11 @@ pub async fn wait_for_early_members(
         for member in members {
             match member.health(engine).await? {
                 // Its restart policy is its way to wait for the job.
-                Health::Exited(how) if !how.starts_with(CRASH_LOOP) => {
+                Health::Exited(how) => {
                     let message = format!("{} does not wait for the jobs, and {how}", member.suite);
                     return Err(Error::new(ErrorKind::Action, message));
                 }
-                Health::NotReady(_) | Health::Exited(_) => are_healthy = false,
+                Health::NotReady(_) | Health::CrashLoop(_) => are_healthy = false,
                 _ => {}
             }
         }

@@ -157,9 +157,10 @@ async fn recheck_health(machine: &Machine<'_>) -> Result<Option<Health>, Failure
 
 fn describe_lack(health: Health) -> Option<String> {
     match health {
-        Health::NotReady(how) | Health::Down(how) | Health::Exited(how) => {
-            Some(format!("it {how}"))
-        }
+        Health::NotReady(how)
+        | Health::Down(how)
+        | Health::Exited(how)
+        | Health::CrashLoop(how) => Some(format!("it {how}")),
         _ => None,
     }
 }

@@ -199,7 +199,7 @@ async fn provision(machine: &Machine<'_>, state: &mut State) -> Result<Changes, 
             Err(error) => error,
         };
         scope.capture(error.exit_code, "");
-        if machine.work.idempotent && error.has_changes() {
+        if machine.work.idempotent && error.has_changes {
             machine.lifecycle().baselines().mark_changed(&scope.step);
             return Err(failure(error));
         }
