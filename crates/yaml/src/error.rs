@@ -92,7 +92,7 @@ impl From<SyntaxError> for Error {
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
         match failure {
-            Failure::Syntax(errors) => Self::invalid_syntax(errors[0].place.line),
+            Failure::Syntax(error) => error.into(),
             Failure::Limit {
                 limit: Limit::Depth,
                 place,

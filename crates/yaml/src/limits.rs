@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::fmt;
 
-use crate::events::{Event, Events, Grammar, Place, SyntaxError};
+use crate::events::{Event, Events, Place, SyntaxError, refuse_tag_before_comma};
 
 /// Most bytes in the keys and values of one file.
 pub const BYTES_LIMIT: u64 = 16 << 20;
@@ -41,8 +41,7 @@ impl fmt::Display for Limit {
 }
 
 pub enum Failure {
-    /// The error of the standard parser, and then that of libyaml if it was tried.
-    Syntax(Vec<SyntaxError>),
+    Syntax(SyntaxError),
     Limit {
         limit: Limit,
         place: Place,
@@ -66,24 +65,18 @@ struct Open {
     depth: usize,
 }
 
-/// Finds the grammar in which the first document is valid, and checks the limits before a tree takes
-/// memory. Returns the events from the start of the text.
+/// Checks the syntax of the first document, and the limits before a tree takes memory. Returns the
+/// events from the start of the text.
 pub fn check(text: &str) -> Result<(Events<'_>, Outline), Failure> {
-    let mut errors = Vec::new();
-    for grammar in Grammar::candidates(text) {
-        match measure(Events::new(text, grammar)) {
-            Ok(outline) => return Ok((Events::new(text, grammar), outline)),
-            Err(Failure::Syntax(found)) => errors.extend(found),
-            Err(limit) => return Err(limit),
-        }
-    }
-    Err(Failure::Syntax(errors))
+    refuse_tag_before_comma(text).map_err(Failure::Syntax)?;
+    let outline = measure(Events::new(text))?;
+    Ok((Events::new(text), outline))
 }
 
 /// Stops at the first error, or as soon as the document passes a limit.
 fn measure(mut events: Events<'_>) -> Result<Outline, Failure> {
     let mut meter = Meter::default();
-    while let Some((event, place)) = events.next_step().map_err(|it| Failure::Syntax(vec![it]))? {
+    while let Some((event, place)) = events.next_step().map_err(Failure::Syntax)? {
         let level = meter.add(&event);
         if let Some(limit) = meter.exceeded_limit(level) {
             let has_aliases = !meter.outline.aliased.is_empty();
@@ -111,9 +104,9 @@ struct Meter {
 
 impl Meter {
     /// Counts an event, and returns the deepest level that it reaches.
-    fn add(&mut self, event: &Event<'_>) -> usize {
+    fn add(&mut self, event: &Event) -> usize {
         let (size, anchor) = match event {
-            Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
+            Event::SequenceStart(anchor, _) | Event::MappingStart(anchor, _) => {
                 self.open.push(Open {
                     anchor: *anchor,
                     total_before: self.total,

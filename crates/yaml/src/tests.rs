@@ -90,7 +90,6 @@ fn null_is_text_only_in_quotes_or_as_verbatim() {
 
 #[test]
 fn byte_order_marks_crlf_and_empty_documents_change_nothing() {
-    // Only libyaml accepts the second line.
     for last in ["c: d", "c: \"d\"# note"] {
         let text = format!("\u{feff}---\r\na: |\r\n  b\r\n{last}\r\n---\r\n# end\r\n");
         assert_eq!(read(&text, Literal), Ok(json!({"a": "b\n", "c": "d"})));
@@ -169,6 +168,28 @@ fn aliases_cannot_exhaust_the_memory_or_the_stack() {
             "{value}"
         );
     }
+}
+
+#[test]
+fn only_a_real_tag_before_a_comma_is_refused() {
+    for list in [
+        "[!a, b]",
+        "['!x', !!str, b]",
+        "[!<a,b>, c]",
+        "[&a !, b]",
+        "[!a, @]",
+    ] {
+        let error = read(&format!("a: b!, c\nd: {list}\n"), Literal).unwrap_err();
+        assert_eq!(error, "line 2 is not valid YAML", "{list}");
+    }
+    let text = "# !a, b\n['!a', a!, !<tag:yaml.org,2002:str> 1, 'b !c, d']";
+    assert_eq!(read(text, Psych), Ok(json!(["!a", "a!", "1", "b !c, d"])));
+}
+
+#[test]
+fn a_control_character_is_reported_with_its_line() {
+    let error = read("a: b\nc: \x1b[0m\n", Literal).unwrap_err();
+    assert_eq!(error, "line 2 is not valid YAML");
 }
 
 proptest! {

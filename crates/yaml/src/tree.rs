@@ -62,7 +62,7 @@ struct Reader<'a> {
     anchors: HashMap<usize, Node>,
 }
 
-impl<'a> Reader<'a> {
+impl Reader<'_> {
     /// Empty documents are allowed, because ignoring them loses nothing.
     fn refuse_further_documents(&mut self) -> Result<(), Error> {
         while self.events.document_line.is_some() {
@@ -79,35 +79,31 @@ impl<'a> Reader<'a> {
     }
 
     /// None at the end of the current list or map.
-    fn next_child(&mut self) -> Result<Option<(Event<'a>, Place)>, Error> {
+    fn next_child(&mut self) -> Result<Option<(Event, Place)>, Error> {
         let step = self.events.next_step()?;
         Ok(step.filter(|(event, _)| !matches!(event, Event::SequenceEnd | Event::MappingEnd)))
     }
 
-    fn read_node(&mut self, (event, place): (Event<'a>, Place)) -> Result<Node, Error> {
+    fn read_node(&mut self, (event, place): (Event, Place)) -> Result<Node, Error> {
         let line = place.line;
         let mut is_plain = false;
         let (content, anchor) = match event {
-            Event::Scalar(text, _, anchor, Some(tag)) if is_standard_tag(&tag, "binary") => {
+            Event::Scalar(text, _, anchor, Some(tag)) if tag.standard_name() == Some("binary") => {
                 let text = decode_binary(&text)
                     .ok_or_else(|| Error::new(line, "is not text in Base64"))?;
                 (Content::Scalar(text.as_str().into(), text), anchor)
             }
             Event::Scalar(text, style, anchor, tag) => {
-                // The standard parser reports an omitted value as `~`.
-                let is_omitted =
-                    style == ScalarStyle::Plain && text == "~" && self.events.written(place) != "~";
-                let text = if is_omitted { "" } else { &text };
-                is_plain = is_plain_scalar(style, tag.as_deref(), line)?;
+                is_plain = is_plain_scalar(style, tag.as_ref(), line)?;
                 let value = if is_plain {
-                    self.dialect.resolve_scalar(text)
+                    self.dialect.resolve_scalar(&text)
                 } else {
-                    text.into()
+                    text.as_str().into()
                 };
-                (Content::Scalar(value, text.into()), anchor)
+                (Content::Scalar(value, text), anchor)
             }
-            Event::SequenceStart(_, anchor, _) => (Content::List(self.read_list()?), anchor),
-            Event::MappingStart(_, anchor, _) => (Content::Map(self.read_map()?), anchor),
+            Event::SequenceStart(anchor, _) => (Content::List(self.read_list()?), anchor),
+            Event::MappingStart(anchor, _) => (Content::Map(self.read_map()?), anchor),
             Event::Alias(anchor) => {
                 let node = self.anchors.get(&anchor).cloned();
                 return node.ok_or_else(|| Error::invalid_syntax(line));
@@ -170,10 +166,9 @@ impl<'a> Reader<'a> {
 }
 
 fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result<bool, Error> {
-    match tag.map(Tag::core_suffix) {
+    match tag.map(Tag::standard_name) {
         None => Ok(style == ScalarStyle::Plain),
-        Some(Some("str")) => Ok(false),
-        _ if tag.is_some_and(|it| is_standard_tag(it, "timestamp")) => Ok(false),
+        Some(Some("str" | "timestamp")) => Ok(false),
         Some(Some("int" | "float" | "bool" | "null")) => Ok(true),
         // YAML would drop the first word of a password that begins with `!`.
         Some(_) => Err(Error::new(
@@ -181,11 +176,6 @@ fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result
             "has an unknown tag; quote a value that begins with `!`",
         )),
     }
-}
-
-fn is_standard_tag(tag: &Tag, name: &str) -> bool {
-    tag.suffix_in_namespace("tag:yaml.org,2002:")
-        .is_some_and(|it| it == name)
 }
 
 fn decode_binary(text: &str) -> Option<String> {

@@ -16,7 +16,7 @@ use super::node::{Entry, Map, Node, Value};
 use super::problem::Problem;
 use super::source::{Source, Span};
 
-type Step<'a> = (Event<'a>, Span);
+type Step = (Event, Span);
 
 /// Keys at the top that hold multisuites.
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
@@ -91,7 +91,7 @@ struct Reader<'a> {
     warnings: &'a mut Vec<Problem>,
 }
 
-impl<'a> Reader<'a> {
+impl Reader<'_> {
     fn document(&mut self) -> Result<Node, Problem> {
         match self.next()? {
             Some(step) => self.node(step, false),
@@ -99,13 +99,13 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn next(&mut self) -> Result<Option<Step<'a>>, Problem> {
+    fn next(&mut self) -> Result<Option<Step>, Problem> {
         let step = self.events.next_step();
-        let step = step.map_err(|error| syntax::explain(self.source, self.file, &error, None))?;
+        let step = step.map_err(|error| syntax::explain(self.source, self.file, &error))?;
         Ok(step.map(|(event, place)| (event, syntax::to_span(self.source, self.file, place))))
     }
 
-    fn expect_next(&mut self) -> Result<Step<'a>, Problem> {
+    fn expect_next(&mut self) -> Result<Step, Problem> {
         self.next()?
             .ok_or_else(|| Problem::error(format!("{} ends too early", self.source.shown)))
     }
@@ -114,7 +114,7 @@ impl<'a> Reader<'a> {
         Problem::error(message).in_source(self.source.clone(), span, label)
     }
 
-    fn node(&mut self, (event, span): Step<'a>, is_key: bool) -> Result<Node, Problem> {
+    fn node(&mut self, (event, span): Step, is_key: bool) -> Result<Node, Problem> {
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 if style == ScalarStyle::Plain && !text.is_ascii() {
@@ -126,14 +126,14 @@ impl<'a> Reader<'a> {
                     };
                     self.warnings.extend(plain.check()?);
                 }
-                (self.scalar(&text, style, tag.as_deref(), span)?, anchor)
+                (self.scalar(&text, style, tag.as_ref(), span)?, anchor)
             }
-            Event::SequenceStart(_, anchor, tag) => {
-                self.refuse_objects(tag.as_deref(), span)?;
+            Event::SequenceStart(anchor, tag) => {
+                self.refuse_objects(tag.as_ref(), span)?;
                 (self.list(span)?, anchor)
             }
-            Event::MappingStart(_, anchor, tag) => {
-                self.refuse_objects(tag.as_deref(), span)?;
+            Event::MappingStart(anchor, tag) => {
+                self.refuse_objects(tag.as_ref(), span)?;
                 (self.map(span)?, anchor)
             }
             Event::Alias(anchor) => return self.alias(anchor, span),
@@ -171,7 +171,7 @@ impl<'a> Reader<'a> {
     ) -> Result<Node, Problem> {
         self.refuse_objects(tag, span)?;
         let (empty_tag, tag) = match tag {
-            Some(tag) if matches!(tag.suffix(), "" | "!") => (true, None),
+            Some(tag) if tag.suffix().is_empty() => (true, None),
             other => (false, other),
         };
         if empty_tag {
@@ -319,12 +319,16 @@ impl<'a> Reader<'a> {
 }
 
 fn is_known_tag(tag: &Tag) -> bool {
-    tag.core_suffix().is_some() || ["binary", "str", "float"].contains(&tag.suffix())
+    matches!(tag.suffix(), "binary" | "str" | "float")
+        || matches!(
+            tag.standard_name(),
+            Some("int" | "bool" | "null" | "map" | "seq")
+        )
 }
 
 /// What Psych makes of an explicit tag on a scalar.
 fn tagged(text: &str, tag: &Tag) -> Json {
-    match tag.core_suffix() {
+    match tag.standard_name() {
         Some("float") => text.parse::<f64>().map_or_else(|_| text.into(), Json::from),
         Some("int" | "bool" | "null") => psych::resolve(text).unwrap_or_default(),
         _ => text.into(),

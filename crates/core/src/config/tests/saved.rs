@@ -270,7 +270,7 @@ fn text_after_the_first_document_is_reported() {
 }
 
 #[test]
-fn places_and_spellings_are_right_in_the_dialect_of_libyaml() {
+fn places_and_spellings_are_right_in_what_only_psych_accepts() {
     let text = "x-a: [é, -]\nverifier: {é: \"x\"# note\n  , env: {A: &a 1.10}}\n";
     assert_eq!(
         problems(text),

@@ -22,7 +22,7 @@ pub(super) fn to_span(source: &Source, file: u16, place: Place) -> Span {
 
 pub(super) fn explain_failure(source: &Arc<Source>, file: u16, failure: Failure) -> Problem {
     match failure {
-        Failure::Syntax(errors) => explain(source, file, &errors[0], errors.get(1)),
+        Failure::Syntax(error) => explain(source, file, &error),
         Failure::Limit {
             limit,
             place,
@@ -46,29 +46,22 @@ fn explain_limit(source: &Arc<Source>, span: Span, limit: Limit, has_aliases: bo
     problem.in_source(source.clone(), span, "the limit is passed here")
 }
 
-/// The problem of a text that no parser reads. The one that got further has found the mistake: the
-/// other may have stopped at something that is valid in the dialect of the first.
-pub(super) fn explain(
-    source: &Arc<Source>,
-    file: u16,
-    standard: &SyntaxError,
-    libyaml: Option<&SyntaxError>,
-) -> Problem {
-    let span_of = |error: &SyntaxError| to_span(source, file, error.place);
-    let is_better = |other: &&SyntaxError| {
-        standard.is_in_quotes || span_of(other).line > span_of(standard).line
-    };
-    let error = libyaml.filter(is_better).unwrap_or(standard);
-    if let Some(problem) = pasted_character(source, span_of(error), error.verbatim_end) {
+pub(super) fn explain(source: &Arc<Source>, file: u16, error: &SyntaxError) -> Problem {
+    let span = to_span(source, file, error.place);
+    if let Some(problem) = pasted_character(source, span, error.verbatim_end) {
         return problem;
     }
     let message = format!("{} is not YAML: {}", source.shown, error.reason);
-    let mut problem = Problem::error(message).in_source(source.clone(), span_of(error), "here");
-    let mut nearby = nearby_lines(&source.text, span_of(error)).to_vec();
-    if standard.is_in_quotes && span_of(error).start > span_of(standard).start {
-        let label = "a quote from an earlier line is still open here";
-        problem = problem.in_source(source.clone(), span_of(standard), label);
-        nearby.extend(nearby_lines(&source.text, span_of(standard)));
+    let mut problem = Problem::error(message).in_source(source.clone(), span, "here");
+    let mut nearby = nearby_lines(&source.text, span).to_vec();
+    if let Some(quote) = error.open_quote {
+        let quote = to_span(source, file, quote);
+        problem = problem.in_source(
+            source.clone(),
+            quote,
+            "this quote is not closed in its line",
+        );
+        nearby.extend(nearby_lines(&source.text, quote));
     }
     problem.help(advice(&nearby))
 }
@@ -92,9 +85,7 @@ fn advice(nearby: &[&str]) -> &'static str {
         code.contains(DOUBLE_QUOTES)
             || words.any(|it| it.starts_with(SINGLE_QUOTES) || it.ends_with(SINGLE_QUOTES))
     };
-    if nearby.iter().any(|line| line.contains('\0')) {
-        "A part of the file may be UTF-16, which `>>` of Windows PowerShell appends. Write it again."
-    } else if nearby.iter().any(has_tab) {
+    if nearby.iter().any(has_tab) {
         "YAML is indented with spaces: replace the tabs."
     } else if nearby.iter().any(has_typographic_quote) {
         USE_STRAIGHT_QUOTES
