@@ -130,7 +130,7 @@ fn times(path: &Path) -> Result<HashMap<String, f64>, CliError> {
         CliError::usage(message, [hint])
     };
     let bytes = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
-    let json = text::decode_lossy(&bytes);
+    let json = text::from_bytes(&bytes);
     let checked = Format::RECORD.check_json(json.as_bytes());
     checked.map_err(|newer| wrong(newer.to_string()))?;
     let report: TimedReport =

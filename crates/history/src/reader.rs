@@ -7,6 +7,9 @@ use crate::splitter::{LONGEST_OBJECT, Splitter};
 /// Begins the line with which a stored history says that it lacks an operation.
 const INCOMPLETE: &str = "; this history is incomplete: ";
 
+/// Such a line may be an operation that cannot be read, so it must not pass for other output.
+const HAS_NUL: &str = "the history has NUL bytes and may be UTF-16 without a byte order mark at its start. Let the client print UTF-8";
+
 /// Reads a history in any of its notations, line by line.
 ///
 /// ```
@@ -96,6 +99,10 @@ impl Reader {
         let (number, text) = self.splitter.pieces.pop_front()?;
         let line = Line::parse(&text).filter(|it| self.history.accepts_parsed(it));
         let Some(line) = line else {
+            if text.contains('\0') {
+                let added = Some(Err(HAS_NUL.into()));
+                return Some(Entry { text, added });
+            }
             self.note_output(&text);
             return Some(Entry { text, added: None });
         };

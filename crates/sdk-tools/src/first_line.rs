@@ -64,7 +64,7 @@ pub fn of_command(command: &str, directory: &Path, status: ExitStatus) -> Vec<St
 /// As [`of_command`], of one file that people call `name`, which runs on the workstation.
 fn of_file(path: &Path, name: &str, status: ExitStatus) -> Option<Vec<String>> {
     // The workstation has run the clean version.
-    let head = crate::text::decode_lossy(&head(path)?);
+    let head = crate::text::from_bytes(head(path)?);
     match FirstLine::of(head.as_bytes()) {
         FirstLine::Asks(program) if NOT_RUN.contains(&status.0) && !is_here(&program) => {
             Some(missing(name, &program, "on this workstation"))

@@ -20,7 +20,7 @@ pub(crate) fn resolve(root: &Path, text: &str, at: &str) -> Result<PathBuf> {
 /// stays plain only if all dependencies are found from the profile, and none from the project.
 pub(crate) fn argument(root: &Path, path: &Path) -> String {
     let metadata = std::fs::read(path.join("inspec.yml")).unwrap_or_default();
-    let metadata = banquet_sdk_tools::text::decode_lossy(&metadata);
+    let metadata = banquet_sdk_tools::text::from_bytes(&metadata);
     let is_profile = |path: PathBuf| path.is_file() || path.join("inspec.yml").is_file();
     let counts_from_profile = relative_dependencies(&metadata)
         .all(|it| is_profile(path.join(it)) && !is_profile(root.join(it)));

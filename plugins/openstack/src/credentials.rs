@@ -271,13 +271,7 @@ fn read_file(path: &Path) -> Result<Value> {
     let bytes = File::open(path)
         .and_then(|file| read_from(&file, MAX_FILE_SIZE))
         .map_err(|error| wrong(error.to_string()))?;
-    let text = text::decode(&bytes).map_err(|invalid| {
-        wrong(format!(
-            "line {} is not {}",
-            invalid.line(),
-            invalid.encoding
-        ))
-    })?;
+    let text = text::decode(&bytes).map_err(|invalid| wrong(invalid.to_string()))?;
     banquet_yaml::from_str(&text, Dialect::Openstack).map_err(|error| wrong(error.to_string()))
 }
 
@@ -381,7 +375,7 @@ mod tests {
     fn an_invalid_byte_is_not_shown() {
         let file = ("clouds.yaml", &b"a: b\npassword: caf\xE9"[..]);
         let error = find_in_bytes(json!({"cloud": "b"}), &[file]).err().unwrap();
-        assert!(error.message.ends_with("line 2 is not UTF-8"), "{error}");
+        assert!(error.message.contains("line 2 is not UTF-8"), "{error}");
     }
 
     #[test]

@@ -126,7 +126,7 @@ fn read(path: &Path) -> io::Result<String> {
     if io::stdin().take(LONGEST_FILE + 1).read_to_end(&mut bytes)? as u64 > LONGEST_FILE {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
-    Ok(text::decode_lossy(&bytes))
+    Ok(text::from_bytes(&bytes))
 }
 
 /// Splits off the seconds that a run writes before each line, and returns them as microseconds.

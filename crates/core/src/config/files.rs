@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk_tools::outside::file;
-use banquet_sdk_tools::text::{self, Encoding, InvalidText};
+use banquet_sdk_tools::text::{self, InvalidText};
 
 use super::near_names;
 use super::options::LoadOptions;
@@ -172,7 +172,8 @@ pub fn read(path: &Path, root: &Path) -> Result<Arc<Source>, Problem> {
         return Err(problem);
     }
     let bytes = file::read_from(&file, BYTES_LIMIT).map_err(failed)?;
-    let mut text = text::decode(&bytes).map_err(|invalid| undecodable(path, root, invalid))?;
+    let mut text =
+        text::decode(&bytes).map_err(|invalid| undecodable(path, root, &bytes, &invalid))?;
     if !text.contains('\n') {
         // YAML ends a line at a lone CR too, but templates and excerpts do not.
         text = text.replace('\r', "\n");
@@ -180,19 +181,25 @@ pub fn read(path: &Path, root: &Path) -> Result<Arc<Source>, Problem> {
     Ok(Source::new(path, root, text))
 }
 
-fn undecodable(path: &Path, root: &Path, invalid: InvalidText) -> Problem {
-    let (encoding, byte) = (invalid.encoding, invalid.byte);
-    let span = Span::at_byte(&invalid.lossy, invalid.offset, 1);
-    let source = Source::new(path, root, invalid.lossy);
-    let message = format!("{} is not {encoding}: the byte 0x{byte:02X}", source.shown);
-    let help = if encoding == Encoding::Utf8 {
-        "Save the file as UTF-8; it may be Latin-1 (`iconv -f latin1 -t utf-8`)."
-    } else {
-        "The file may be cut off, or a tool has added text in another encoding. Save it as UTF-8."
-    };
-    Problem::error(message)
-        .in_source(source, span, "here")
-        .help(help)
+fn undecodable(path: &Path, root: &Path, bytes: &[u8], invalid: &InvalidText) -> Problem {
+    let source = Source::new(path, root, text::from_bytes(bytes));
+    let shown = &source.shown;
+    match invalid {
+        InvalidText::Malformed { encoding, .. } => {
+            let offset = source.text.find(char::REPLACEMENT_CHARACTER);
+            let span = Span::at_byte(&source.text, offset.unwrap_or_default(), 1);
+            let help = if text::has_utf16_mark(bytes) {
+                "The file may be cut off, or a tool has added text in another encoding. Save it as UTF-8."
+            } else {
+                "Save the file as UTF-8; it may be Latin-1 (`iconv -f latin1 -t utf-8`)."
+            };
+            Problem::error(format!("{shown} is not {encoding}"))
+                .in_source(source.clone(), span, "here")
+                .help(help)
+        }
+        InvalidText::Nul { line } => Problem::error(format!("{shown} has a NUL byte in line {line}"))
+            .help("Save the file as UTF-8. It may be UTF-32, or have UTF-16 that `>>` of Windows PowerShell has appended."),
+    }
 }
 
 fn init_option(root: &Path) -> &'static str {

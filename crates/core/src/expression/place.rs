@@ -1,12 +1,12 @@
 //! Where an expression stands in the file of its value.
 
 use banquet_sdk::Origin;
-use banquet_sdk_tools::text::decode_lossy;
+use banquet_sdk_tools::text::from_bytes;
 
 /// Line and column of `expression` itself, which stands in the value at `value` or behind it; those
 /// of the value where the file does not have it as it is (templates, joined lines).
 pub fn exact(value: &Origin, expression: &str) -> Origin {
-    let text = decode_lossy(&std::fs::read(&*value.file).unwrap_or_default());
+    let text = from_bytes(std::fs::read(&*value.file).unwrap_or_default());
     found(&text, value, expression.trim_end_matches('…')).unwrap_or_else(|| value.clone())
 }
 

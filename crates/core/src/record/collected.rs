@@ -7,7 +7,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::files::{remove_if_exists, walk};
-use banquet_sdk_tools::text::{self, Encoding};
+use banquet_sdk_tools::text;
 use banquet_sdk_tools::{FileMasker, Secrets, os, private};
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
@@ -136,7 +136,7 @@ fn mask_stream(
     if OPAQUE_FORMATS.iter().any(has_signature) {
         return Ok(Searched::Opaque);
     }
-    if Encoding::detect(&head).0 == Encoding::Utf8 {
+    if !text::has_utf16_mark(&head) {
         return mask_lines(
             &mut BufReader::new(Cursor::new(head).chain(input)),
             output,
@@ -146,7 +146,7 @@ fn mask_stream(
     if input.take(LARGEST_WIDE_TEXT).read_to_end(&mut head)? as u64 == LARGEST_WIDE_TEXT {
         return Ok(Searched::Opaque);
     }
-    mask_lines(&mut text::decode_lossy(&head).as_bytes(), output, masker)
+    mask_lines(&mut text::from_bytes(&head).as_bytes(), output, masker)
 }
 
 /// A line without a secret keeps its bytes.
@@ -157,11 +157,18 @@ fn mask_lines(
 ) -> io::Result<Searched> {
     let mut searched = Searched::Clean;
     let mut bytes = Vec::new();
+    let mut wide_masker = masker.clone();
     while input.take(LONGEST_LINE).read_until(b'\n', &mut bytes)? > 0 {
         if !bytes.ends_with(b"\n") {
             input.take(LONGEST_LINE).read_until(b' ', &mut bytes)?;
         }
         let line = String::from_utf8_lossy(&bytes);
+        // UTF-32, and UTF-16 without a mark at the start of the file, have NULs between their letters.
+        if line.trim_matches('\0').contains('\0')
+            && wide_masker.mask_line(&line.replace('\0', "")).is_some()
+        {
+            return Ok(Searched::Opaque);
+        }
         match masker.mask_line(&line) {
             None => output.write_all(&bytes)?,
             Some(_) if super::masked::is_binary(&line) => return Ok(Searched::Opaque),
@@ -227,6 +234,17 @@ mod tests {
         ];
         for (name, bytes, expected) in cases {
             assert_eq!(collect(name, bytes), (expected.to_vec(), true), "{name}");
+        }
+    }
+
+    #[test]
+    fn secret_in_wide_text_without_a_mark_is_withheld() {
+        for text in ["is swordfish\n", "user = ann\r\npassword = made-here\r\n"] {
+            let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let utf32 = text.chars().map(u32::from).flat_map(u32::to_be_bytes);
+            for bytes in [[b"log\n", &utf16[..]].concat(), utf16, utf32.collect()] {
+                assert_eq!(collect("a.ini", &bytes), (WITHHELD.into(), true));
+            }
         }
     }
 

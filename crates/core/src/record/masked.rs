@@ -101,7 +101,7 @@ fn read_end(path: &Path, limit: u64) -> io::Result<String> {
     file.seek(SeekFrom::Start(skipped))?;
     file.take(limit).read_to_end(&mut bytes)?;
     // A log can have a block of NULs after a crash, and they could also hide a secret from the masker.
-    let text = text::decode_lossy(&bytes).replace('\0', "");
+    let text = text::from_bytes(&bytes).replace('\0', "");
     if is_binary(&text) {
         return Ok(NOT_TEXT.into());
     }

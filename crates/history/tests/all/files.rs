@@ -288,3 +288,14 @@ proptest! {
         prop_assert!(!judge(SET, &text).starts_with("holds"), "{}", text);
     }
 }
+
+#[test]
+fn a_line_in_undecoded_utf16_is_not_ignored() {
+    let wide: String = "ok 1 add k 1"
+        .chars()
+        .flat_map(|letter| [letter, '\0'])
+        .collect();
+    let lines = [(None, "invoke 1 add k 1"), (None, wide.as_str())];
+    let reason = banquet_history::Reader::read_all(lines).unwrap_err();
+    assert!(reason.contains("UTF-16"), "{reason}");
+}

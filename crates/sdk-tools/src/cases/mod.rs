@@ -12,8 +12,8 @@ pub use junit::junit;
 pub use tap::tap;
 
 use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
-
-use crate::text::{self, Encoding};
+use encoding_rs::{Encoding, UTF_8};
+use quick_xml::events::Event;
 
 /// A larger report is not read, in bytes.
 const LARGEST: u64 = 64 << 20;
@@ -71,48 +71,30 @@ pub fn forget(path: &Path) -> Result<()> {
     })
 }
 
-/// The text of a report file. Invalid bytes are replaced, unless an XML declaration names Latin-1.
-/// Fails if it is missing, unreadable or larger than 64 MiB.
+/// The text of a report file, in the encoding of its byte order mark or else of its XML declaration.
+/// Invalid bytes are replaced. Fails if it is missing, unreadable or larger than 64 MiB.
 pub fn read(path: &Path) -> Result<String> {
     let failed = |error: &dyn std::fmt::Display| {
         Error::action(format!("read the report {}: {error}", path.display()))
     };
     let bytes = crate::outside::file::read(path, LARGEST).map_err(|error| failed(&error))?;
-    Ok(match text::decode(&bytes) {
-        Ok(text) => text,
-        Err(invalid) if invalid.encoding == Encoding::Utf8 && declares_latin1(&invalid.lossy) => {
-            let (_, mark) = Encoding::detect(&bytes);
-            bytes[mark..]
-                .iter()
-                .copied()
-                .map(from_windows_1252)
-                .collect()
-        }
-        Err(invalid) => invalid.lossy,
-    })
+    let (text, ..) = declared_encoding(&bytes).unwrap_or(UTF_8).decode(&bytes);
+    if text.contains('\0') {
+        return Err(failed(
+            &"it has NUL bytes and may be UTF-16 without a byte order mark; write it as UTF-8",
+        ));
+    }
+    Ok(text.replace("\r\n", "\n"))
 }
 
-fn declares_latin1(xml: &str) -> bool {
-    let declaration = xml.trim_start().strip_prefix("<?xml");
-    let declaration = declaration.and_then(|rest| rest.split_once("?>"));
-    declaration.is_some_and(|(declaration, _)| {
-        let declaration = declaration.to_ascii_lowercase().replace(['-', '_'], "");
-        let names = ["iso88591", "latin1", "windows1252", "cp1252"];
-        declaration
-            .split(['"', '\''])
-            .any(|value| names.contains(&value))
-    })
-}
-
-/// Windows-1252 is Latin-1 with letters in place of the controls from 0x80 to 0x9F.
-fn from_windows_1252(byte: u8) -> char {
-    const LETTERS: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ";
-    let index = (0x80..0xA0)
-        .contains(&byte)
-        .then(|| usize::from(byte - 0x80));
-    index
-        .and_then(|index| LETTERS.chars().nth(index))
-        .unwrap_or(char::from(byte))
+fn declared_encoding(xml: &[u8]) -> Option<&'static Encoding> {
+    let mut reader = quick_xml::Reader::from_reader(xml.trim_ascii_start());
+    let Event::Decl(declaration) = reader.read_event().ok()? else {
+        return None;
+    };
+    let encoding = Encoding::for_label(&declaration.encoding()?.ok()?)?;
+    // .NET declares UTF-16 in files that it saves as UTF-8.
+    Some(encoding.output_encoding())
 }
 
 /// A time in seconds as reports have it; none where it is no time.
@@ -169,7 +151,7 @@ mod tests {
             format!("\n{}", xml("utf-16")).into_bytes(),
             utf16(format!("\u{FEFF}{}", xml("utf-16")), u16::to_le_bytes),
             utf16(format!("\u{FEFF}{}", xml("utf-8")), u16::to_le_bytes),
-            utf16(xml("UTF-16BE"), u16::to_be_bytes),
+            utf16(format!("\u{FEFF}{}", xml("UTF-16BE")), u16::to_be_bytes),
             latin1(xml("ISO-8859-1")),
             latin1(xml("Windows-1252")),
         ] {
@@ -177,6 +159,8 @@ mod tests {
             let cases = junit(&read(file.path()).unwrap()).unwrap();
             assert_eq!(cases, [TestCase::failed("café €", "a\nb")], "{bytes:?}");
         }
+        std::fs::write(&file, utf16(xml("UTF-16"), u16::to_le_bytes)).unwrap();
+        assert!(read(file.path()).unwrap_err().message.contains("UTF-16"));
     }
 
     #[test]

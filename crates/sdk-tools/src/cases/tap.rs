@@ -13,10 +13,11 @@ use super::distinct;
 pub fn tap(text: &str) -> Result<Vec<TestCase>> {
     let mut reader = Reader::default();
     for line in text.lines() {
-        // In a command's output, UTF-16 without a mark arrives with NUL between its letters.
+        // A command may print several files, each with its mark. Those in UTF-16 then arrive with NULs
+        // and a replaced mark, which must not hide a `not ok`.
         let line = line.replace('\0', "");
-        // A command may print several files, each with its mark.
-        reader.line(line.trim_start_matches('\u{FEFF}').trim_end_matches('\r'));
+        let line = line.trim_start_matches(['\u{FEFF}', char::REPLACEMENT_CHARACTER]);
+        reader.line(line.trim_end_matches('\r'));
     }
     reader.finish()
 }
@@ -259,11 +260,13 @@ mod tests {
                 text.clone().into_bytes(),
             ] {
                 prop_assert_eq!(&from_output(&bytes, chunk_size).unwrap(), &clean);
-                prop_assert_eq!(&tap(&crate::text::decode_lossy(&bytes)).unwrap(), &clean);
+                prop_assert_eq!(&tap(&crate::text::from_bytes(&bytes)).unwrap(), &clean);
             }
             let ascii = text.replace(|it: char| !it.is_ascii(), "x");
             let unmarked: Vec<u8> = ascii.encode_utf16().flat_map(u16::to_le_bytes).collect();
             prop_assert_eq!(from_output(&unmarked, chunk_size), tap(&ascii).ok());
+            let appended = [b"# log\n\xFF\xFE", &unmarked[..]].concat();
+            prop_assert_eq!(from_output(&appended, chunk_size), tap(&ascii).ok());
         }
     }
 

@@ -50,7 +50,7 @@ pub fn of_script(script: &Path, head: &[u8]) -> Option<Interpreter> {
 
 /// The name of the program in a line `#!`, without its directory, and its arguments.
 fn parse_first_line(head: &[u8]) -> Option<(String, Vec<String>)> {
-    let text = crate::text::decode_lossy(head);
+    let text = crate::text::from_bytes(head);
     let line = text.lines().next()?.strip_prefix("#!")?;
     let mut words = line.split_whitespace();
     let mut name = words.next()?.rsplit(['/', '\\']).next()?;

@@ -57,7 +57,7 @@ pub fn portable_mode(path: &Path) -> u32 {
     let mut head = Vec::new();
     // A file that cannot be read fails when its content is sent.
     let _ = std::fs::File::open(path).and_then(|file| file.take(8).read_to_end(&mut head));
-    let is_script = crate::text::decode_lossy(&head).starts_with("#!")
+    let is_script = crate::text::from_bytes(&head).starts_with("#!")
         || path.extension().is_some_and(|it| it == "sh");
     if is_script || head.starts_with(b"\x7fELF") || path.is_dir() {
         0o755

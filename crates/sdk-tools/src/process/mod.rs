@@ -4,7 +4,6 @@ mod detours;
 mod ends;
 mod output;
 mod start;
-mod utf16;
 
 use std::io;
 use std::path::Path;

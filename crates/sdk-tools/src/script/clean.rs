@@ -9,13 +9,15 @@ use banquet_sdk::{Error, ErrorKind, Result};
 use super::lexer;
 use super::sites::is_shell;
 use crate::outside::file;
-use crate::text::{self, Encoding};
+use crate::text;
 
 /// A larger script is not read, in bytes.
 const MAX_SCRIPT_BYTES: u64 = 64 << 20;
 
 /// Number of leading bytes from which a script is recognised.
 const HEAD_BYTES: u64 = 512;
+
+const UTF8_MARK: &[u8] = "\u{FEFF}".as_bytes();
 
 const SHELL_EXTENSIONS: &[&str] = &["sh", "bash", "bats", "dash", "ksh", "zsh"];
 const WINDOWS_EXTENSIONS: &[&str] = &["ps1", "psm1", "psd1", "bat", "cmd"];
@@ -46,8 +48,9 @@ pub struct Head {
     pub language: Language,
     /// The words of the `#!` line.
     pub interpreter: Vec<String>,
-    pub encoding: Encoding,
     pub has_mark: bool,
+    /// Whether it has the mark of UTF-16, or a NUL in its first line.
+    is_wide: bool,
     /// Whether a shell reads the first line correctly.
     is_clean: bool,
 }
@@ -63,8 +66,7 @@ impl Head {
     }
 
     pub fn new(path: &Path, bytes: &[u8]) -> Self {
-        let (encoding, mark) = Encoding::detect(bytes);
-        let text = text::decode_lossy(bytes);
+        let text = text::from_bytes(bytes);
         let line = text.split(['\r', '\n']).next().unwrap_or_default();
         // Some formats of data start with `#!` too.
         let is_interpreter =
@@ -74,14 +76,17 @@ impl Head {
         let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
         let has_extension = |known: &[&str]| known.iter().any(|it| extension == *it);
         let line_end = bytes.iter().find(|it| matches!(it, b'\r' | b'\n'));
+        let has_mark = bytes.starts_with(UTF8_MARK);
+        let is_wide = text::has_utf16_mark(bytes) || line.contains('\0');
         let mut head = Self {
             language: Language::Unknown,
             interpreter: words.map(str::to_owned).collect(),
-            encoding,
-            has_mark: mark > 0,
-            is_clean: encoding == Encoding::Utf8 && mark == 0 && line_end != Some(&b'\r'),
+            has_mark,
+            is_wide,
+            is_clean: !has_mark && !is_wide && line_end != Some(&b'\r'),
         };
-        let is_binary = line.contains('\0') || line.starts_with(['\x7F', '\x1F']);
+        let is_binary = line.starts_with(['\x7F', '\x1F'])
+            || (line.contains('\0') && !has_extension(SHELL_EXTENSIONS));
         head.language = match head.program() {
             _ if is_binary || has_extension(WINDOWS_EXTENSIONS) => Language::Opaque,
             Some(program) if is_shell(program) || program == "bats" => Language::Shell,
@@ -126,17 +131,10 @@ impl Script {
     }
 
     pub fn new(path: &Path, head: Head, saved: Vec<u8>) -> Result<Self> {
-        let decoded;
-        let bytes = match Encoding::detect(&saved) {
-            (Encoding::Utf8, mark) => &saved[mark..],
-            (encoding, _) => {
-                decoded = text::decode(&saved).map_err(|invalid| refusal(path, invalid))?;
-                if decoded.contains('\0') {
-                    return Err(refusal(path, format!("it is {encoding} with binary data")));
-                }
-                decoded.as_bytes()
-            }
-        };
+        if head.is_wide {
+            return Err(refusal(path, "it is UTF-16 or binary data"));
+        }
+        let bytes = saved.strip_prefix(UTF8_MARK).unwrap_or(&saved);
         let length = if head.language == Language::Other {
             lines(bytes).next().map_or(0, <[u8]>::len)
         } else {

@@ -1,4 +1,4 @@
-# clean_download FILE URL: converts a downloaded script to UTF-8 with LF line ends, or refuses it.
+# clean_download FILE URL: removes the byte order mark and CRLF from a downloaded script, or refuses it.
 clean_download() (
     export LC_ALL=C
     file=$1 name=${2%%\?*} cr=$(printf '\r')
@@ -9,8 +9,7 @@ clean_download() (
     convert() { "$@" <"$file" >"$file.clean" && mv -f "$file.clean" "$file"; }
     IFS= read -r first <"$file" || :
     case $first in
-    "$(printf '\377\376')"* | "$(printf '\376\377')"*)
-        convert iconv -f UTF-16 -t UTF-8 || refuse 'it is UTF-16, and iconv did not convert it' ;;
+    "$(printf '\377\376')"* | "$(printf '\376\377')"*) refuse 'it is UTF-16, and must be UTF-8' ;;
     "$(printf '\357\273\277')"*) convert tail -c +4 || exit ;;
     esac
     IFS= read -r first <"$file" || :

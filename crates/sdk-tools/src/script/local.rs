@@ -19,7 +19,6 @@ use super::clean::{Head, Language, Script, refusal};
 use super::lexer::{self, Command, EXPANSION};
 use super::member::CHECK;
 use super::sites::{self, Site, Usage};
-use crate::text::Encoding;
 
 /// Interpreters that read CRLF and a byte order mark themselves. Only their `#!` line needs help.
 const TOLERANT_INTERPRETERS: &[&str] = &["python", "ruby", "perl", "node", "pwsh"];
@@ -150,8 +149,7 @@ impl Node {
     fn is_misread(&self, path: &Path) -> bool {
         let head = &self.script.head;
         // Bats removes carriage returns from its own tests.
-        let is_read_by_bats =
-            is_bats_file(path) && !head.has_mark && head.encoding == Encoding::Utf8;
+        let is_read_by_bats = is_bats_file(path) && !head.has_mark;
         self.script.is_changed() && !is_read_by_bats
     }
 }
@@ -340,10 +338,9 @@ impl Copies<'_> {
 fn interpreter(path: &Path, script: &Script) -> Result<String> {
     let head = &script.head;
     let program = head.program().unwrap_or("sh");
-    let is_tolerant = head.encoding == Encoding::Utf8
-        && TOLERANT_INTERPRETERS
-            .iter()
-            .any(|it| program.starts_with(it));
+    let is_tolerant = TOLERANT_INTERPRETERS
+        .iter()
+        .any(|it| program.starts_with(it));
     let obstacle = if is_bats_file(path) || program == "bats" {
         Some("Bats reads the file itself")
     } else if head.language == Language::Other {

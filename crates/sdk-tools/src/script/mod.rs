@@ -1,4 +1,4 @@
-//! Users' scripts that were saved with CRLF, a byte order mark or UTF-16.
+//! Users' scripts that were saved with CRLF or a byte order mark.
 //!
 //! A POSIX shell misreads such a script, and often exits with 0: `set -e` with a carriage return
 //! sets nothing. The kitchen runs a clean copy, or refuses the script by name. It never changes the

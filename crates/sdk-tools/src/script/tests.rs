@@ -20,9 +20,8 @@ fn utf16(text: &str) -> Vec<u8> {
     text.encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
-const SAVED_FORMS: [Save; 4] = [
+const SAVED_FORMS: [Save; 3] = [
     crlf,
-    utf16,
     |text| format!("\u{FEFF}{text}").into(),
     |text| crlf(&format!("\u{FEFF}{text}")),
 ];
@@ -107,8 +106,8 @@ fn data_in_a_script_is_kept() {
 
 #[test]
 fn script_without_a_clean_version_is_refused_by_name() {
-    let cut = utf16("true\n");
-    for saved in [&cut[..cut.len() - 1], &utf16("a\n\0"), b"a\r\n\0\r\n"] {
+    let marked = utf16("true\n");
+    for saved in [&marked[..], &marked[2..], b"a\r\n\0\r\n"] {
         let message = cleaned(saved).unwrap_err().message;
         assert!(
             message.starts_with("cannot run the script a.sh: "),
@@ -126,6 +125,8 @@ fn user_data_is_cleaned_unless_it_is_for_windows_or_binary() {
         }
         assert_eq!(clean(save("#ps1\nexit\n")), save("#ps1\nexit\n"));
     }
+    assert_eq!(clean(utf16("#cloud-config\n")), b"#cloud-config\n");
+    assert!(clean_user_data(Path::new("data"), utf16("#!/bin/sh\n")).is_err());
     assert_eq!(clean(b"\x1F\x8B\r\n".into()), b"\x1F\x8B\r\n");
 }
 
@@ -259,7 +260,7 @@ fn member_refuses_a_script_that_its_shell_would_misread() {
         let checked = String::from_utf8(member::with_checks(line).unwrap()).unwrap();
         project.write("a.sh", text);
         assert_eq!(project.sh(&checked), project.sh(line));
-        for save in SAVED_FORMS {
+        for save in SAVED_FORMS.into_iter().chain([utf16 as Save]) {
             project.write("a.sh", save(text));
             let (code, out, err) = project.sh(&checked);
             assert!(code != 0 && out.is_empty(), "{line}: {code} {out}");
@@ -285,12 +286,14 @@ fn download_is_cleaned_or_refused() {
         assert_eq!(project.sh(&line).0, 0);
         assert_eq!(std::fs::read_to_string(project.path("a")).unwrap(), text);
     }
-    project.write("a", b"exit\r\n\0");
-    let (code, _, err) = project.sh(&line);
-    assert!(
-        code == 126 && err.starts_with("cannot run the script i.sh: "),
-        "{err}"
-    );
+    for bytes in [b"exit\r\n\0".into(), utf16(text)] {
+        project.write("a", bytes);
+        let (code, _, err) = project.sh(&line);
+        assert!(
+            code == 126 && err.starts_with("cannot run the script i.sh: "),
+            "{err}"
+        );
+    }
 }
 
 #[test]

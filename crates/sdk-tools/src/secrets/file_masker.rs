@@ -50,7 +50,7 @@ static CLUE_SEARCH: LazyLock<AhoCorasick> = LazyLock::new(|| {
 });
 
 /// What it finds is hidden only in its own line, so that `token: expired` does not hide that word everywhere.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct FileMasker<'a> {
     secrets: &'a Secrets,
     format: Option<Format>,

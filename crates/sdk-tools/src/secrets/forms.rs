@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 
 use crate::encoding::percent_encode;
+use crate::escapes;
 
 /// Shorter pieces of base64 are words of other texts.
 const SHORTEST_BASE64: usize = 6;
@@ -29,12 +30,27 @@ pub(super) fn forms(value: &str) -> BTreeSet<String> {
     if !value.is_ascii() && value.chars().filter(char::is_ascii).count() >= LEAST_ASCII {
         forms.insert(value.replace(|letter: char| !letter.is_ascii(), "\u{FFFD}"));
     }
+    forms.extend(undecoded_utf16(value));
     forms.extend(percent(value));
     forms.extend(html(value));
     for url_safe in [false, true] {
         forms.extend(base64(value.as_bytes(), url_safe));
     }
     forms
+}
+
+/// What is shown of UTF-16 that was read as UTF-8. ASCII needs no form, because the search skips NULs.
+fn undecoded_utf16(value: &str) -> Vec<String> {
+    if value.is_ascii() {
+        return Vec::new();
+    }
+    let forms = [u16::to_le_bytes, u16::to_be_bytes].map(|to_bytes| {
+        let bytes: Vec<u8> = value.encode_utf16().flat_map(to_bytes).collect();
+        escapes::shown(&String::from_utf8_lossy(&bytes))
+    });
+    let is_recognisable =
+        |form: &String| form.chars().filter(char::is_ascii).count() >= LEAST_ASCII;
+    forms.into_iter().filter(is_recognisable).collect()
 }
 
 /// Base64 of the value wherever it stands in a longer text: what of the encoded text depends on
@@ -218,6 +234,19 @@ mod tests {
             "a\\'b\\\"c\\$d\\ \\<é\\>\\&/\\\\",
         ] {
             assert!(found.contains(form), "{form}");
+        }
+    }
+
+    #[test]
+    fn a_value_is_masked_in_undecoded_utf16() {
+        for value in ["swordfish", "Schlüssel-7", "секретное"] {
+            let secrets = crate::Secrets::new([value.into()]);
+            for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+                let line = format!("is {value}.");
+                let bytes: Vec<u8> = line.encode_utf16().flat_map(to_bytes).collect();
+                let masked = escapes::shown(&secrets.mask(&String::from_utf8_lossy(&bytes)));
+                assert_eq!(masked, "is ******.", "{value}");
+            }
         }
     }
 

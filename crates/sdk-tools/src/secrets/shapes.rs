@@ -186,7 +186,7 @@ fn locate_after_name(text: &str, after_name: usize) -> Option<Range<usize>> {
 }
 
 /// Follows the lines of one text, to recognise those of a private key.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct KeyBlock {
     is_open: bool,
 }

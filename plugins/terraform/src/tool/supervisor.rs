@@ -63,7 +63,7 @@ impl Transcript {
             .lines()
             .skip_while(|line| !is_error(line))
             .take_while(|line| !line.starts_with('{'));
-        let mut errors = text::decode_lossy(&std::fs::read(&self.stderr).unwrap_or_default());
+        let mut errors = text::from_bytes(std::fs::read(&self.stderr).unwrap_or_default());
         errors.extend(moved.map(|line| format!("\n{line}")));
         errors
     }

@@ -9,7 +9,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::private;
-use banquet_sdk_tools::text::{Encoding, decode_lossy};
+use banquet_sdk_tools::text::from_bytes;
 use clap::Args;
 
 use crate::cli::error::CliError;
@@ -321,7 +321,7 @@ suites:
 
     fn lines(&self, path: &str) -> Vec<String> {
         let bytes = std::fs::read(self.root.join(path)).unwrap_or_default();
-        let text = decode_lossy(&bytes);
+        let text = from_bytes(&bytes);
         text.lines().map(str::to_owned).collect()
     }
 
@@ -337,20 +337,16 @@ suites:
 /// The bytes that add `lines` to a file with the content `before`, in its encoding and with its
 /// line ends.
 fn continuation(before: &[u8], lines: &str) -> Vec<u8> {
-    let (encoding, _) = Encoding::detect(before);
     let encode = |text: &str| -> Vec<u8> {
-        let characters = text.chars().map(u32::from);
-        match encoding {
-            Encoding::Utf16Le => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-            Encoding::Utf16Be => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-            Encoding::Utf32Le => characters.flat_map(u32::to_le_bytes).collect(),
-            Encoding::Utf32Be => characters.flat_map(u32::to_be_bytes).collect(),
+        match before {
+            [0xFF, 0xFE, ..] => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            [0xFE, 0xFF, ..] => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
             _ => text.into(),
         }
     };
     let crlf = encode("\r\n");
     let has_crlf = before.windows(crlf.len()).any(|bytes| bytes == crlf);
-    let gap = match decode_lossy(before).chars().last() {
+    let gap = match from_bytes(before).chars().last() {
         None | Some('\n') => "",
         Some(_) => "\n",
     };

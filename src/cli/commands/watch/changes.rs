@@ -201,8 +201,8 @@ impl<'a> Changes<'a> {
                 .extend(source.path.parent().map(PathBuf::from));
             hashes.insert(
                 (format!("file {}", source.shown), false),
-                banquet_sdk_tools::text::decode_lossy(
-                    &std::fs::read(&*source.path).unwrap_or_default(),
+                banquet_sdk_tools::text::from_bytes(
+                    std::fs::read(&*source.path).unwrap_or_default(),
                 ),
             );
         }

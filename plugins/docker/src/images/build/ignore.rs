@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::files::{if_exists, walk};
 use banquet_sdk_tools::os::slashed;
-use banquet_sdk_tools::text::decode_lossy;
+use banquet_sdk_tools::text::from_bytes;
 use regex::Regex;
 
 /// The kitchen's own directory changes all the time and belongs into no image.
@@ -36,7 +36,7 @@ impl Ignored {
         let own = dockerfile.map(own_ignore_file);
         for path in own.into_iter().chain([context.join(".dockerignore")]) {
             if let Some(bytes) = if_exists(std::fs::read(&path))? {
-                return Self::parse(&decode_lossy(&bytes));
+                return Self::parse(&from_bytes(&bytes));
             }
         }
         Self::parse("")

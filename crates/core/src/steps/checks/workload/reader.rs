@@ -9,11 +9,11 @@ use std::time::Duration;
 use banquet_history::{Entry, History, Operation, Outcome};
 use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::private;
-use banquet_sdk_tools::process::LineSplitter;
+use banquet_sdk_tools::process::{LineSplitter, MAX_LINE};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
-use super::decoder::{Decoder, PIECE};
+use super::decoder::remove_decoration;
 use super::recovery::Recovery;
 use crate::event::Sample;
 use crate::step::*;
@@ -23,6 +23,8 @@ use crate::verdict::rules::statistics::Statistics;
 use crate::verdict::rules::workload::Operations;
 
 const LONGEST: usize = 64 << 20;
+/// Transports cut long lines into pieces of at least so many bytes.
+const PIECE: usize = MAX_LINE - 3;
 /// The steps wait so long for the first operation.
 const FIRST: Duration = Duration::from_secs(60);
 /// After it, they wait so long for an acknowledgement, so that a fault has something to lose.
@@ -41,7 +43,6 @@ pub(super) struct Reader<'a> {
     /// Whether the file differs from what the client has printed.
     pub is_masked: bool,
     file: BufWriter<File>,
-    decoder: Decoder,
     record: Record<'a>,
     pub completed: u64,
     pub operations: Operations,
@@ -80,7 +81,6 @@ impl<'a> Reader<'a> {
             began,
             is_masked: false,
             file,
-            decoder: Decoder::default(),
             record: Record::new(cx, Statistics::new(0)),
             completed: 0,
             operations,
@@ -161,7 +161,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         let is_last_piece = line.text.len() < PIECE;
-        self.decoder.decode(&mut line.text).map_err(undecided)?;
+        remove_decoration(&mut line.text);
         // The last line had exactly the length of a piece.
         if !begun.is_empty() && History::takes(&line.text) {
             self.input.push(&std::mem::take(begun), Some(at));
