@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk_tools::{encoding, text};
+use banquet_sdk_tools::text;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
@@ -50,7 +50,7 @@ impl Tokens {
         }
         let is_generated = known.is_empty();
         if is_generated {
-            known.push((encoding::hex(&rand::random::<[u8; 24]>()), owner));
+            known.push((hex::encode(rand::random::<[u8; 24]>()), owner));
         }
         Ok(Self {
             known,

@@ -28,7 +28,7 @@ fn append(archive: &mut Archive, path: &str, content: &[u8]) {
 
 /// Returns its descriptor.
 fn append_blob(archive: &mut Archive, kind: &str, content: &[u8]) -> Value {
-    let digest = banquet_sdk_tools::encoding::hex(&Sha256::digest(content));
+    let digest = hex::encode(Sha256::digest(content));
     append(archive, &format!("blobs/sha256/{digest}"), content);
     json!({"mediaType": format!("application/vnd.oci.image.{kind}"), "digest": format!("sha256:{digest}"), "size": content.len()})
 }

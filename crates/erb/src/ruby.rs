@@ -166,14 +166,8 @@ impl Lines {
 }
 
 /// The text of these hexadecimal digits.
-pub fn decoded(hex: &str) -> Option<String> {
-    let digits = hex.as_bytes();
-    let digit = |byte: u8| (byte as char).to_digit(16);
-    let bytes: Option<Vec<u8>> = digits
-        .chunks(2)
-        .map(|pair| Some((digit(pair[0])? * 16 + digit(*pair.get(1)?)?) as u8))
-        .collect();
-    Some(String::from_utf8_lossy(&bytes?).into_owned())
+pub fn decoded(digits: &str) -> Option<String> {
+    Some(String::from_utf8_lossy(&hex::decode(digits).ok()?).into_owned())
 }
 
 #[cfg(test)]

@@ -1,82 +1,57 @@
-//! Hexadecimal, UUIDs and percent encoding.
+//! Percent encoding for URLs, and the escapes of stored names.
 
-/// `bytes` in lower-case hexadecimal.
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+/// All characters but those that no kind of percent encoding escapes.
+pub(crate) const RESERVED: AsciiSet = NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
+
+/// `text` as a component of a URL.
+pub fn url_component(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &RESERVED.remove(b'*');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
-/// A UUID of version 4, made of `random` bits.
-pub fn uuid(random: u128) -> String {
-    let bits = (random & !(0xf << 76) & !(0x3 << 62)) | (4 << 76) | (2 << 62);
-    let hex = format!("{bits:032x}");
-    let groups = [0..8, 8..12, 12..16, 16..20, 20..32];
-    groups.map(|group| &hex[group]).join("-")
+/// `text` as a part of a URL's path, in which slashes stay.
+pub fn url_path(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &RESERVED.remove(b'/');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
-/// Writes each byte as `marker` and two hexadecimal digits, except for ASCII letters, digits and the
-/// bytes in `keep`. With the marker `%`, this is percent encoding.
+/// Decodes a part of a URL. A `%` without two digits stays as it is.
+pub fn percent_decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+/// Writes each byte as `marker` and two lower-case hexadecimal digits, except for ASCII letters, digits
+/// and the bytes in `keep`. Stored names have this form, so it must not change.
 pub fn escape(text: &str, marker: char, keep: &[u8]) -> String {
-    escape_with(text, keep, |byte| format!("{marker}{byte:02x}"))
-}
-
-fn escape_with(text: &str, keep: &[u8], write: impl Fn(u8) -> String) -> String {
     let mut escaped = String::with_capacity(text.len());
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || keep.contains(&byte) {
             escaped.push(char::from(byte));
         } else {
-            escaped += &write(byte);
+            escaped.push(marker);
+            escaped += &hex::encode([byte]);
         }
     }
     escaped
 }
 
-/// As [`escape`] with the marker `%`, but with the upper-case digits that URLs usually have.
-pub fn percent_encode(text: &str, keep: &[u8]) -> String {
-    escape_with(text, keep, |byte| format!("%{byte:02X}"))
-}
-
-/// `text` as a component of a URL.
-pub fn url_component(text: &str) -> String {
-    percent_encode(text, b"*-._")
-}
-
 /// Reverses [`escape`]. Returns `None` for an incomplete escape, or if the result is not UTF-8.
 pub fn unescape(text: &str, marker: char) -> Option<String> {
-    let (bytes, is_valid) = decode(text, marker);
-    String::from_utf8(bytes).ok().filter(|_| is_valid)
-}
-
-/// Decodes a part of a URL. A `%` without two digits stays as it is.
-pub fn percent_decode(text: &str) -> String {
-    String::from_utf8_lossy(&decode(text, '%').0).into_owned()
-}
-
-/// The decoded bytes, and whether every marker had its two digits.
-fn decode(text: &str, marker: char) -> (Vec<u8>, bool) {
     let mut pieces = text.split(marker);
-    let (mut bytes, mut is_valid) = (Vec::from(pieces.next().unwrap_or_default()), true);
+    let mut bytes = Vec::from(pieces.next()?);
     for piece in pieces {
-        if let Some(Ok(byte)) = piece.get(..2).map(|it| u8::from_str_radix(it, 16)) {
-            bytes.push(byte);
-            bytes.extend(piece[2..].bytes());
-        } else {
-            is_valid = false;
-            bytes.extend(format!("{marker}{piece}").bytes());
-        }
+        let (digits, rest) = piece.split_at_checked(2)?;
+        bytes.extend(hex::decode(digits).ok()?);
+        bytes.extend(rest.bytes());
     }
-    (bytes, is_valid)
+    String::from_utf8(bytes).ok()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_uuid_has_its_version_and_variant() {
-        assert_eq!(uuid(0), "00000000-0000-4000-8000-000000000000");
-        assert_eq!(uuid(u128::MAX), "ffffffff-ffff-4fff-bfff-ffffffffffff");
-    }
 
     #[test]
     fn escaping_is_reversible() {

@@ -1,7 +1,7 @@
 //! How the product comes onto the instance.
 
 use banquet_sdk::Shell;
-use banquet_sdk_tools::encoding::percent_encode;
+use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::powershell;
 use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
 use serde_json::json;
@@ -152,7 +152,7 @@ fn script_url(settings: &Settings, flavour: &Flavour, extension: &str) -> String
     } else {
         "commercial"
     };
-    let key = percent_encode(&key, b"-_.");
+    let key = url_component(&key);
     format!("https://chefdownload-{service}.chef.io/install.{extension}?license_id={key}")
 }
 

@@ -5,7 +5,6 @@
 //! process left behind, which keeps the streams open, holds nobody up.
 
 use banquet_sdk::{Exec, Identity};
-use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::shell::{single_quote, unlisted};
 use sha2::{Digest, Sha256};
 
@@ -115,7 +114,7 @@ pub(crate) struct Label(String);
 impl Label {
     pub fn of(identity: &Identity) -> Self {
         let hash = Sha256::digest(format!("{}/{}", identity.project, identity.instance));
-        Self(format!("kitchen-{}", hex(&hash[..8])))
+        Self(format!("kitchen-{}", hex::encode(&hash[..8])))
     }
 
     /// Adds it to the script, as a comment.

@@ -7,7 +7,6 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
-use banquet_sdk_tools::encoding::hex;
 use sha2::{Digest, Sha256};
 
 use crate::local::{Entry, Kind, hash};
@@ -87,7 +86,7 @@ pub(crate) fn digest(files: &Files) -> String {
             digest.update(part);
         }
     }
-    hex(&digest.finalize())
+    hex::encode(digest.finalize())
 }
 
 /// The entries that must be sent. Of `known`, whose hashes are compared with the content, those

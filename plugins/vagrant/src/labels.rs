@@ -5,7 +5,6 @@ use std::collections::HashMap;
 
 use banquet_sdk::Identity;
 use banquet_sdk::names::Claim;
-use banquet_sdk_tools::encoding::hex;
 
 const PREFIX: &str = "org.banquet.vagrant";
 
@@ -17,7 +16,7 @@ pub fn name(base: &str, identity: &Identity) -> String {
         .take(40)
         .collect();
     let hash = hash(&[&identity.project, base, &identity.run]);
-    format!("banquet-{clean}-{}", hex(&hash[..6]))
+    format!("banquet-{clean}-{}", hex::encode(&hash[..6]))
 }
 
 /// A hash of several texts.

@@ -281,10 +281,6 @@ mod tests {
         certificate: None,
     };
 
-    fn hex(bytes: &[u8]) -> String {
-        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
     #[test]
     fn the_response_is_that_of_section_4_2_4() {
         let attributes = utf16("\x02\x0cDomain\x01\x0cServer\0\0");
@@ -294,15 +290,24 @@ mod tests {
             [0; 8],
             &attributes,
         );
-        assert_eq!(hex(&response[..16]), "68cd0ab851e51c96aabc927bebef6a1c");
-        assert_eq!(hex(&key), "8de40ccadbc14a82f15cb0ad0de95ca3");
+        assert_eq!(
+            hex::encode(&response[..16]),
+            "68cd0ab851e51c96aabc927bebef6a1c"
+        );
+        assert_eq!(hex::encode(key), "8de40ccadbc14a82f15cb0ad0de95ca3");
     }
 
     #[test]
     fn the_seal_is_that_of_section_4_2_4_4() {
         let sealed = Session::new(&[0x55; 16]).seal(&utf16("Plaintext"));
-        assert_eq!(hex(&sealed[..16]), "010000007fb38ec5c55d497600000000");
-        assert_eq!(hex(&sealed[16..]), "54e50165bf1936dc996020c1811b0f06fb5f");
+        assert_eq!(
+            hex::encode(&sealed[..16]),
+            "010000007fb38ec5c55d497600000000"
+        );
+        assert_eq!(
+            hex::encode(&sealed[16..]),
+            "54e50165bf1936dc996020c1811b0f06fb5f"
+        );
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk_tools::encoding::{percent_encode, url_component};
+use banquet_sdk_tools::encoding::{url_component, url_path};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -119,12 +119,7 @@ impl RemoteProject<'_> {
         if !name.trim_end_matches('/').split('/').all(is_path_segment) {
             return Err(ApiError::not_found("there is no such file"));
         }
-        let path = format!(
-            "{}/{}/files/{}",
-            self.path,
-            run_route(id)?,
-            percent_encode(name, b"/-._")
-        );
+        let path = format!("{}/{}/files/{}", self.path, run_route(id)?, url_path(name));
         let answer = self.site.fetch(&Call::get(path)).await;
         let (head, text) = answer.map_err(|it| self.site.label(it))?.into_parts();
         Ok((text, head.headers.contains_key(DIRECTORY)))

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use axum::http::HeaderMap;
-use banquet_sdk_tools::encoding::hex;
 use hmac::{Hmac, KeyInit, Mac};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -35,7 +34,7 @@ fn signature(secret: &str, body: &[u8]) -> String {
         Hmac::<Sha256>::new_from_slice(secret.as_bytes()).expect("HMAC takes a key of any length");
     format!(
         "sha256={}",
-        hex(&mac.chain_update(body).finalize().into_bytes())
+        hex::encode(mac.chain_update(body).finalize().into_bytes())
     )
 }
 
@@ -84,7 +83,7 @@ pub fn read(webhook: &Webhook, headers: &HeaderMap, body: &[u8]) -> Result<Deliv
     let keys = [Some(body), id.map(str::as_bytes)].into_iter().flatten();
     Ok(Delivery::Push(Push {
         commit,
-        keys: keys.map(|it| hex(&Sha256::digest(it))).collect(),
+        keys: keys.map(|it| hex::encode(Sha256::digest(it))).collect(),
         before: text("/before")
             .ok()
             .filter(|it| it.len() <= 64 && it.contains(|it| it != '0'))

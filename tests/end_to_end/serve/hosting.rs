@@ -5,7 +5,6 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use banquet_sdk_tools::encoding::hex;
 use banquet_test_kit::Project;
 use banquet_test_kit::serve::{Answer, Server, eventually};
 use base64::Engine;
@@ -177,7 +176,7 @@ impl Hosting {
         let mac = Hmac::<sha2::Sha256>::new_from_slice(secret.as_bytes()).unwrap();
         let signature = format!(
             "sha256={}",
-            hex(&mac.chain_update(body).finalize().into_bytes())
+            hex::encode(mac.chain_update(body).finalize().into_bytes())
         );
         let headers = [
             ("Authorization", ""),

@@ -215,7 +215,9 @@ fn mark(root: &Path) -> String {
 
 /// A name that is unique in the world, in the form of a UUID (version 4), as Test Kitchen's ids.
 pub fn unique_id() -> String {
-    banquet_sdk_tools::encoding::uuid(rand::random())
+    uuid::Builder::from_random_bytes(rand::random())
+        .into_uuid()
+        .to_string()
 }
 
 #[cfg(test)]

@@ -37,7 +37,7 @@ fn add(word: &str, kept: &mut String) {
         kept.extend(["ADDRESS", port]);
     } else if is_moment(bare) {
         kept.push_str("TIME");
-    } else if is_uuid(bare) {
+    } else if bare.parse::<uuid::fmt::Hyphenated>().is_ok() {
         kept.push_str("ID");
     } else {
         for piece in bare.split_inclusive(['-', '_', '.', ':']) {
@@ -65,12 +65,6 @@ fn is_address(text: &str) -> bool {
 fn is_id(text: &str) -> bool {
     let hexadecimal = text.bytes().all(|it| it.is_ascii_hexdigit());
     text.len() >= ID && hexadecimal && text.bytes().any(|it| it.is_ascii_digit())
-}
-
-fn is_uuid(text: &str) -> bool {
-    let groups: Vec<&str> = text.split('-').collect();
-    let hexadecimal = |it: &&str| it.bytes().all(|it| it.is_ascii_hexdigit());
-    groups.iter().map(|it| it.len()).eq([8, 4, 4, 4, 12]) && groups.iter().all(hexadecimal)
 }
 
 /// `2026-01-31`, `22:13:20.5`, `2026-01-31T22:13:20Z`.

@@ -1,6 +1,5 @@
 //! Constants, and the methods of classes and modules.
 
-use banquet_sdk_tools::encoding::uuid;
 use rand::RngExt as _;
 
 use super::super::machine::{Machine, Message};
@@ -153,13 +152,16 @@ fn random(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Valu
             .collect::<String>()
     };
     Ok(Some(match name {
-        "hex" => Value::str(
-            (0..bytes)
-                .map(|_| format!("{:02x}", random.random::<u8>()))
-                .collect::<String>(),
-        ),
+        "hex" => {
+            let bytes: Vec<u8> = random.random_iter().take(bytes).collect();
+            Value::str(hex::encode(bytes))
+        }
         "alphanumeric" => Value::str(letters(bytes, &mut random)),
-        "uuid" => Value::str(uuid(random.random())),
+        "uuid" => Value::str(
+            uuid::Builder::from_random_bytes(random.random())
+                .into_uuid()
+                .to_string(),
+        ),
         "random_number" | "rand" => return super::chance::random(args).map(Some),
         _ => return Ok(None),
     }))

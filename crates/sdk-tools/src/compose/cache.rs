@@ -11,7 +11,6 @@ use super::inputs::{Inputs, find_inputs};
 use super::outline::Outline;
 use super::program::Program;
 use super::project::Project;
-use crate::encoding::hex;
 use crate::files::locate;
 use crate::private;
 use crate::tasks::block_on_own_thread;
@@ -146,7 +145,7 @@ fn hash_found(
 }
 
 fn hash(value: &impl Serialize) -> String {
-    hex(&Sha256::digest(
+    hex::encode(Sha256::digest(
         serde_json::to_vec(value).unwrap_or_default(),
     ))
 }

@@ -55,7 +55,7 @@ pub fn with_clean_scripts(
     for path in affected.iter().copied().chain([directory]) {
         hash.update(path.as_os_str().as_encoded_bytes());
     }
-    let name = crate::encoding::hex(&hash.finalize()[..8]);
+    let name = hex::encode(&hash.finalize()[..8]);
     // The copies stay, because a script may outlive its command in the background.
     let copies = Copies {
         place: std::path::absolute(kitchen_dir)?.join("scripts").join(name),

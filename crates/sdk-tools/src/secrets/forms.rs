@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use percent_encoding::{AsciiSet, utf8_percent_encode};
 
-use crate::encoding::percent_encode;
+use crate::encoding::RESERVED;
 use crate::escapes;
 
 /// Shorter pieces of base64 are words of other texts.
@@ -91,20 +92,28 @@ fn base64(value: &[u8], url_safe: bool) -> Vec<String> {
 
 /// Percent-encoded, as browsers, forms and paths have it.
 fn percent(value: &str) -> Vec<String> {
-    const COMPONENT: &str = "-_.~";
-    const FORM: &str = "*-._";
-    const SCRIPT: &str = "-_.!~*'()";
-    const PATH: &str = "-_.!~*'();/?:@&=+$,#";
-    const SAFE_SLASH: &str = "-_.~/";
+    const fn leaving(kept: &[u8]) -> AsciiSet {
+        match kept {
+            [] => RESERVED,
+            [first, rest @ ..] => leaving(rest).remove(*first),
+        }
+    }
+    const COMPONENT: &AsciiSet = &leaving(b"~");
+    const FORM: &AsciiSet = &leaving(b"*");
+    const SCRIPT: &AsciiSet = &leaving(b"!~*'()");
+    const PATH: &AsciiSet = &leaving(b"!~*'();/?:@&=+$,#");
+    const SAFE_SLASH: &AsciiSet = &leaving(b"~/");
     let mut found = Vec::new();
-    for (open, space) in [
+    for (escaped, space) in [
         (COMPONENT, "%20"),
         (FORM, "+"),
         (SCRIPT, "%20"),
         (PATH, "%20"),
         (SAFE_SLASH, "%20"),
     ] {
-        let upper = percent_encode(value, open.as_bytes()).replace("%20", space);
+        let upper = utf8_percent_encode(value, escaped)
+            .to_string()
+            .replace("%20", space);
         found.push(lower_escapes(&upper));
         found.push(upper);
     }

@@ -4,7 +4,6 @@
 use std::collections::HashMap;
 
 use banquet_sdk::{Identity, Orphan, Result};
-use banquet_sdk_tools::encoding::hex;
 use bollard::models::ImageSummary;
 use bollard::query_parameters::{ImportImageOptions, RemoveImageOptions};
 use futures::TryStreamExt;
@@ -90,7 +89,7 @@ fn archive(
     program: &[u8],
 ) -> Result<Vec<u8>> {
     let layer = files::archive(&[(PROGRAM, program)], 0o755)?;
-    let digest = hex(&Sha256::digest(&layer));
+    let digest = hex::encode(Sha256::digest(&layer));
     let config = json!({
         "architecture": architecture,
         "os": "linux",

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::files;
 use banquet_sdk_tools::http::{Link, Tls, Uri};
 use sha2::{Digest, Sha256};
@@ -78,5 +77,7 @@ impl Connector {
 }
 
 fn fingerprint_of(link: &Link) -> Option<String> {
-    link.certificate.as_ref().map(|it| hex(&Sha256::digest(it)))
+    link.certificate
+        .as_ref()
+        .map(|it| hex::encode(Sha256::digest(it)))
 }

@@ -4,7 +4,6 @@ use std::collections::HashSet;
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use banquet_sdk_tools::encoding::hex;
 use tokio_util::sync::CancellationToken;
 
 use crate::host::Host;
@@ -42,7 +41,7 @@ struct Seen {
 }
 
 pub fn new_token() -> String {
-    hex(&rand::random::<[u8; 16]>())
+    hex::encode(rand::random::<[u8; 16]>())
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

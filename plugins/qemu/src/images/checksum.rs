@@ -5,7 +5,6 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::encoding::hex;
 use sha2::{Digest, Sha256, Sha512};
 
 use crate::store::files::{blocking, failed_to};
@@ -53,7 +52,7 @@ fn hash<D: Digest>(mut file: File) -> io::Result<String> {
     let (mut hasher, mut buffer) = (D::new(), vec![0; 1 << 20]);
     loop {
         match file.read(&mut buffer)? {
-            0 => return Ok(hex(&hasher.finalize())),
+            0 => return Ok(hex::encode(hasher.finalize())),
             length => hasher.update(&buffer[..length]),
         }
     }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Error, Exec, Result, State};
-use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::single_quote;
 
@@ -58,7 +57,7 @@ impl Machine<'_> {
 
     /// The calls that give a guest from the boot cache its own identity.
     pub fn renewal(&self, old_key: &str, new_key: &str) -> String {
-        let seed = hex(&rand::random::<[u8; 32]>());
+        let seed = hex::encode(rand::random::<[u8; 32]>());
         let (old_key, new_key) = (single_quote(old_key), single_quote(new_key));
         let name = self.name_and_address();
         format!("reseed {seed}\nreplace_keys {old_key} {new_key}\nset_name {name}\nsync")

@@ -2,7 +2,7 @@
 
 use banquet_core::record::MaskedCopy;
 use banquet_core::verdict::{Ended, Part, Subject, Test};
-use banquet_sdk_tools::encoding::percent_encode;
+use banquet_sdk_tools::encoding::url_path;
 use maud::{Markup, html};
 
 use super::failures::{self, Card};
@@ -45,17 +45,13 @@ fn file_link(replay: &Replay, file: &str) -> Markup {
     if let Some(url) = &replay.file_url {
         return match MaskedCopy::name(file, &replay.verdict.run) {
             Some(name) => {
-                html! { a href={ (url) (percent_encode(&name, b"/-._")) } { (Text(&name)) } }
+                html! { a href={ (url) (url_path(&name)) } { (Text(&name)) } }
             }
             None => html! { (Text(file)) },
         };
     }
     let file = relative_path(file, &replay.link_base);
-    let url = file
-        .replace('%', "%25")
-        .replace(':', "%3A")
-        .replace('#', "%23")
-        .replace('?', "%3F");
+    let url = url_path(&file);
     html! { a href=(Text(&url)) { (Text(&file)) } }
 }
 

@@ -2,7 +2,6 @@
 
 use std::hash::{BuildHasher, RandomState};
 
-use crate::encoding::hex;
 use crate::links::holders::table::{LOOPBACK, META_INPUT_INTERFACE, QUEUE_STATEMENTS};
 use crate::netlink::CREATE;
 use crate::netlink::nftables::{
@@ -39,10 +38,10 @@ pub(super) fn encode_setup() -> String {
         flags: 0,
     };
     let removal = transaction(&[table.request(DELETE_TABLE, 0, &[])]);
-    let mut words = vec![queue.to_string(), hex(&removal)];
+    let mut words = vec![queue.to_string(), hex::encode(&removal)];
     for flags in [OWNED, 0] {
         for enqueue in QUEUE_STATEMENTS {
-            words.push(hex(&encode_table(&table, flags, enqueue(queue))));
+            words.push(hex::encode(encode_table(&table, flags, enqueue(queue))));
         }
     }
     words.join(" ")

@@ -2,7 +2,6 @@
 
 use std::process::Stdio;
 
-use banquet_sdk_tools::encoding::hex;
 use banquet_sdk_tools::process;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -42,7 +41,7 @@ impl Certificate {
     }
 
     fn fingerprint(&self) -> String {
-        hex(&Sha256::digest(&self.der))
+        hex::encode(Sha256::digest(&self.der))
     }
 
     async fn connect_to_openssl(&self, options: &str, pin: Option<String>) -> Result<()> {
