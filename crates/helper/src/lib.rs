@@ -15,6 +15,7 @@ pub mod frame;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod holder;
+pub mod netlink;
 #[cfg(target_os = "linux")]
 pub mod processes;
 pub mod response;
@@ -23,6 +24,7 @@ mod system;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod tap;
+pub mod tcp_table;
 
 /// The program for the processor of this build. Empty if the build could not make it.
 pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));

@@ -9,6 +9,8 @@ mod frame;
 #[cfg(target_os = "linux")]
 mod holder;
 #[cfg(target_os = "linux")]
+mod netlink;
+#[cfg(target_os = "linux")]
 mod processes;
 #[cfg(target_os = "linux")]
 mod program;
@@ -18,6 +20,8 @@ mod response;
 mod system;
 #[cfg(target_os = "linux")]
 mod tap;
+#[cfg(target_os = "linux")]
+mod tcp_table;
 
 fn main() -> std::io::Result<()> {
     #[cfg(target_os = "linux")]

@@ -62,6 +62,7 @@ mod secrets;
 pub mod settings;
 pub mod shell;
 pub mod skeleton;
+pub mod sockets;
 pub mod systemd;
 // Shared by the built-in crates, and not meant for other plugins.
 #[doc(hidden)]

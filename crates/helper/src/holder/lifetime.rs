@@ -3,7 +3,8 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use super::netlink::{self, ACKNOWLEDGE, BUFFER, DUMP, NETFILTER, ROUTE, SOL_NETLINK};
+use super::netlink::{self, BUFFER, NETFILTER, ROUTE, SOL_NETLINK};
+use crate::netlink::{ACKNOWLEDGE, DUMP, find_attribute};
 use crate::system::set_option;
 
 const TABLE: &[u8] = b"banquet_holders\0";
@@ -45,7 +46,7 @@ pub fn wait_until_disconnected() -> io::Result<()> {
     let request = netlink::message(GET_LINK, DUMP, &[0; LINK_HEADER], &[]);
     let leads_outside = |link: &Vec<u8>| {
         let attributes = link.get(LINK_HEADER..).unwrap_or_default();
-        netlink::find_attribute(attributes, LINK_NETNSID).is_some()
+        find_attribute(attributes, &[LINK_NETNSID]).is_some()
     };
     while netlink::ask(&socket, &request)?.iter().any(leads_outside) {
         std::thread::sleep(LINK_INTERVAL);

@@ -10,7 +10,8 @@ use std::os::unix::net::UnixDatagram;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
-use super::netlink::{self, ACKNOWLEDGE, BUFFER, NETFILTER, find_attribute};
+use super::netlink::{self, BUFFER, NETFILTER};
+use crate::netlink::{ACKNOWLEDGE, find_attribute, messages};
 use crate::system::{AF_NETLINK, SOL_SOCKET, open_raw, set_option, wait_for_input};
 
 // `links::holders` of banquet-sdk-tools has the same three numbers.
@@ -128,7 +129,7 @@ impl Queue {
                 Err(error) => return Err(error),
             };
             // The other messages refuse verdicts for packets that the kernel has discarded.
-            let packets = netlink::messages(bytes)
+            let packets = messages(bytes)
                 .filter(|(kind, _)| *kind == MSG_PACKET)
                 .filter_map(|(_, body)| parse_packet(lane, body.get(MESSAGE_HEADER..)?));
             for packet in packets {
@@ -211,10 +212,10 @@ fn bind_lane(queue: u16, lane: usize, range: u32, mut flags: u32) -> io::Result<
 fn parse_packet(lane: usize, attributes: &[u8]) -> Option<Packet> {
     let number = |kind| {
         Some(u32::from_be_bytes(
-            *find_attribute(attributes, kind)?.first_chunk()?,
+            *find_attribute(attributes, &[kind])?.first_chunk()?,
         ))
     };
-    let bytes = find_attribute(attributes, PAYLOAD).unwrap_or_default();
+    let bytes = find_attribute(attributes, &[PAYLOAD]).unwrap_or_default();
     Some(Packet {
         lane,
         id: number(PACKET_HDR)?,

@@ -4,13 +4,12 @@ use std::ffi::c_int;
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixDatagram;
 
+use crate::netlink::split_dump;
 use crate::system::{AF_NETLINK, SOL_SOCKET, open_raw, set_option};
 
 // These have the same values on x86-64 and aarch64.
 const SO_SNDBUF: c_int = 7;
 const SO_SNDBUFFORCE: c_int = 32;
-const NLM_F_DUMP: u16 = 0x300;
-const HEADER: usize = 16;
 
 /// Returns all replies. The kernel queues them during the calls, so there is nothing to wait for.
 pub fn request(protocol: c_int, mut messages: &[u8]) -> io::Result<Vec<u8>> {
@@ -19,6 +18,7 @@ pub fn request(protocol: c_int, mut messages: &[u8]) -> io::Result<Vec<u8>> {
     socket.set_nonblocking(true)?;
     let (mut replies, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
     while !messages.is_empty() {
+        // A socket runs one dump at a time.
         let (part, rest) = split_dump(messages).unwrap_or((messages, &[]));
         messages = rest;
         socket.send(part)?;
@@ -31,14 +31,6 @@ pub fn request(protocol: c_int, mut messages: &[u8]) -> io::Result<Vec<u8>> {
         }
     }
     Ok(replies)
-}
-
-/// Splits off the first message if it asks for a dump. A socket runs one dump at a time.
-fn split_dump(messages: &[u8]) -> Option<(&[u8], &[u8])> {
-    let length = u32::from_ne_bytes(*messages.first_chunk()?) as usize;
-    let flags = u16::from_ne_bytes(*messages.get(6..)?.first_chunk()?);
-    let is_dump = flags & NLM_F_DUMP == NLM_F_DUMP && length >= HEADER;
-    messages.split_at_checked(length).filter(|_| is_dump)
 }
 
 /// A batch of rules must fit into the send buffer. Only a real root may exceed the system's limit.

@@ -1,12 +1,10 @@
 //! The tap's rules, and the member's listening ports.
 
+use std::io;
 use std::os::unix::net::UnixDatagram;
-use std::{fs, io};
 
 use crate::holder::netlink::{self, NETFILTER};
-
-/// The state of a listening socket in `/proc/net/tcp`.
-const LISTEN: &str = "0A";
+use crate::tcp_table::{self, LISTEN};
 
 /// Dropping it deletes the rules. If the process is killed, Linux 5.12 and later delete them with the socket.
 pub struct Rules {
@@ -40,12 +38,6 @@ impl Drop for Rules {
 
 /// Tells the server of a connection that was opened before the tap.
 pub fn is_listening(port: u16) -> bool {
-    let suffix = format!(":{port:04X}");
-    let is_listener = |line: &str| {
-        let columns: Vec<&str> = line.split_whitespace().take(4).collect();
-        matches!(columns[..], [_, local, _, LISTEN] if local.ends_with(&suffix))
-    };
-    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].into_iter();
-    let mut texts = tables.filter_map(|path| fs::read_to_string(path).ok());
-    texts.any(|text| text.lines().any(is_listener))
+    let mut sockets = tcp_table::read_own().into_iter();
+    sockets.any(|socket| socket.state == LISTEN && socket.local.port() == port)
 }

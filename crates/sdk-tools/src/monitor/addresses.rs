@@ -13,10 +13,3 @@ pub async fn list(stack: &dyn Stack) -> BTreeSet<IpAddr> {
     let all = files.into_iter().flatten().flat_map(|text| parse(&text));
     all.filter(|address| !address.is_loopback()).collect()
 }
-
-/// Takes 4 or 16 bytes. An IPv4 address of an IPv6 socket becomes a plain one.
-pub fn from_bytes(bytes: &[u8]) -> Option<IpAddr> {
-    let ipv4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
-    let address = ipv4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
-    Some(address.ok()?.to_canonical())
-}

@@ -5,9 +5,9 @@ use std::io;
 use std::net::IpAddr;
 use std::sync::LazyLock;
 
+use banquet_helper::tcp_table::address_from_bytes;
 use banquet_sdk::monitor::{Endpoint, Flow, Protocol, Traffic};
 
-use super::addresses;
 use super::table::{ICMP, Kind, Path, list_sets};
 use crate::netlink::nftables::{ICMPV6, TCP};
 use crate::netlink::{attributes, find_attribute, messages};
@@ -119,7 +119,7 @@ fn parse_sets(replies: &[u8]) -> Option<BTreeMap<(Kind, Path), Elements>> {
             let detail = detail.first_chunk().copied().unwrap_or_default();
             let packets = find_number(element, &[7, 2, 2])?;
             let elements = sets.entry((kind, path)).or_default();
-            elements.insert((addresses::from_bytes(address)?, detail), packets);
+            elements.insert((address_from_bytes(address)?, detail), packets);
         }
     }
     Some(sets)

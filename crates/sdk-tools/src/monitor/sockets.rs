@@ -2,18 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::net::SocketAddr;
 
+use banquet_helper::tcp_table::{LISTEN, Socket, address_from_bytes, parse_line};
 use banquet_sdk::monitor::{Endpoint, Flow, Listeners, Protocol};
 
-use super::addresses;
 use super::stack::{ENGINE_RESOLVER, Stack};
 use crate::netlink::nftables::{IPV4, IPV6, TCP};
 use crate::netlink::{DUMP, SOCK_DIAG, check_replies, message, messages};
 
 const BY_FAMILY: u16 = 20;
 const ESTABLISHED: u8 = 1;
-const LISTEN: u8 = 10;
 
 /// The beginnings of the Unix sockets that a system has without any service of the user.
 const SYSTEM_SOCKETS: [&str; 9] = [
@@ -27,13 +25,6 @@ const SYSTEM_SOCKETS: [&str; 9] = [
     "@/org/",
     "@/com/ubuntu/upstart",
 ];
-
-#[derive(Debug, PartialEq, Eq)]
-struct Socket {
-    state: u8,
-    local: SocketAddr,
-    remote: SocketAddr,
-}
 
 pub async fn list_listeners(stack: &dyn Stack) -> io::Result<Listeners> {
     let (tcp, unix) = tokio::join!(list_tcp(stack, &[LISTEN]), stack.read_proc("net/unix"));
@@ -93,33 +84,14 @@ fn parse_reply(body: &[u8]) -> Option<Socket> {
     let body = body.get(..40)?;
     let length = if body[0] == IPV4 { 4 } else { 16 };
     let parse_end = |port: usize, address: usize| {
-        let address = addresses::from_bytes(&body[address..address + length])?;
+        let address = address_from_bytes(&body[address..address + length])?;
         Some((address, u16::from_be_bytes([body[port], body[port + 1]])).into())
     };
     Some(Socket {
         state: body[1],
         local: parse_end(4, 8)?,
         remote: parse_end(6, 24)?,
-    })
-}
-
-/// Parses a line of `/proc/net/tcp` or `tcp6`.
-fn parse_line(line: &str) -> Option<Socket> {
-    let parse_end = |text: &str| {
-        let (address, port) = text.split_once(':')?;
-        let mut bytes = Vec::new();
-        for start in (0..address.len()).step_by(8) {
-            let word = u32::from_str_radix(address.get(start..start + 8)?, 16).ok()?;
-            bytes.extend(word.to_le_bytes());
-        }
-        let port = u16::from_str_radix(port, 16).ok()?;
-        Some((addresses::from_bytes(&bytes)?, port).into())
-    };
-    let mut fields = line.split_whitespace().skip(1);
-    Some(Socket {
-        local: parse_end(fields.next()?)?,
-        remote: parse_end(fields.next()?)?,
-        state: u8::from_str_radix(fields.next()?, 16).ok()?,
+        inode: None,
     })
 }
 
@@ -134,20 +106,6 @@ fn is_unix_service(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn proc_lines_give_plain_addresses() {
-        let expected = Some(Socket {
-            state: ESTABLISHED,
-            local: "10.77.0.2:8080".parse().unwrap(),
-            remote: "10.77.0.3:40000".parse().unwrap(),
-        });
-        for prefix in ["", "0000000000000000FFFF0000"] {
-            let line = format!("  0: {prefix}02004D0A:1F90 {prefix}03004D0A:9C40 01 0:0");
-            assert_eq!(parse_line(&line), expected);
-        }
-        assert_eq!(parse_line("  sl  local_address rem_address   st"), None);
-    }
 
     #[test]
     fn the_init_system_is_not_a_service() {

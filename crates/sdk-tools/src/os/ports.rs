@@ -1,14 +1,12 @@
 //! The ports of the workstation: who has them, and a lock by which runs take turns.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
 use std::time::Duration;
-use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpSocket;
-
-use crate::procfs::process_ids;
 
 const CONNECT_LIMIT: Duration = Duration::from_millis(100);
 const FIRST_UNPRIVILEGED: u16 = 1024;
@@ -19,7 +17,7 @@ pub struct PortLock {
     #[cfg(target_os = "linux")]
     _name: std::os::unix::net::UnixDatagram,
     #[cfg(not(target_os = "linux"))]
-    _file: fs::File,
+    _file: std::fs::File,
 }
 
 impl PortLock {
@@ -40,15 +38,15 @@ impl PortLock {
     #[cfg(not(target_os = "linux"))]
     pub fn try_take(port: u16) -> io::Result<Option<Self>> {
         let path = std::env::temp_dir().join(format!("banquet-port-{port}.lock"));
-        let file = fs::File::options()
+        let file = std::fs::File::options()
             .create(true)
             .truncate(false)
             .write(true)
             .open(path)?;
         match file.try_lock() {
             Ok(()) => Ok(Some(Self { _file: file })),
-            Err(fs::TryLockError::WouldBlock) => Ok(None),
-            Err(fs::TryLockError::Error(error)) => Err(error),
+            Err(std::fs::TryLockError::WouldBlock) => Ok(None),
+            Err(std::fs::TryLockError::Error(error)) => Err(error),
         }
     }
 }
@@ -119,72 +117,6 @@ pub fn is_served(address: SocketAddr, is_udp: bool) -> bool {
     // A firewall can redirect a port that nobody has bound, and only Linux always refuses a second bind.
     bind(address).is_err_and(is_in_use)
         || TcpStream::connect_timeout(&address, CONNECT_LIMIT).is_ok()
-}
-
-/// The name and id of the process that listens on the TCP `port`, if Linux shows it to this user.
-pub fn find_listener(port: u16) -> Option<(String, u32)> {
-    let listeners = read_sockets()
-        .into_iter()
-        .filter(|it| it.local_port == port && it.remote_port == 0);
-    let links = Vec::from_iter(listeners.map(|it| format!("socket:[{}]", it.inode)));
-    let id = process_ids().find(|id| {
-        let files = fs::read_dir(format!("/proc/{id}/fd"))
-            .into_iter()
-            .flatten()
-            .flatten();
-        let mut targets = files.filter_map(|it| fs::read_link(it.path()).ok());
-        targets.any(|target| links.iter().any(|it| target.as_os_str() == it.as_str()))
-    })?;
-    let name = fs::read_to_string(format!("/proc/{id}/comm")).ok()?;
-    Some((name.trim().into(), id))
-}
-
-/// The server's and the client's port of each local connection to one of `ports`. Linux lists most
-/// connections for a minute after their end. On other systems the set is empty.
-pub fn list_connections(ports: &BTreeSet<u16>) -> BTreeSet<(u16, u16)> {
-    let local = read_sockets()
-        .into_iter()
-        .filter(|it| it.is_local && it.remote_port != 0);
-    local
-        .flat_map(|it| {
-            [
-                (it.local_port, it.remote_port),
-                (it.remote_port, it.local_port),
-            ]
-        })
-        .filter(|(server, _)| ports.contains(server))
-        .collect()
-}
-
-struct Socket {
-    local_port: u16,
-    remote_port: u16,
-    /// Whether both ends have the same address.
-    is_local: bool,
-    inode: u64,
-}
-
-fn read_sockets() -> Vec<Socket> {
-    let parse = |line: &str| {
-        let fields = Vec::from_iter(line.split_whitespace());
-        let (local, remote) = (
-            fields.get(1)?.split_once(':')?,
-            fields.get(2)?.split_once(':')?,
-        );
-        Some(Socket {
-            local_port: u16::from_str_radix(local.1, 16).ok()?,
-            remote_port: u16::from_str_radix(remote.1, 16).ok()?,
-            is_local: local.0 == remote.0,
-            inode: fields.get(9)?.parse().ok()?,
-        })
-    };
-    let tables =
-        ["/proc/net/tcp", "/proc/net/tcp6"].map(|it| fs::read_to_string(it).unwrap_or_default());
-    tables
-        .iter()
-        .flat_map(|it| it.lines())
-        .filter_map(parse)
-        .collect()
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::container::REAPER;
 use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::sockets::parse_listeners;
 
 use crate::matrix::TimeLimit;
 use crate::outcome::Failure;
@@ -65,11 +66,9 @@ fn settings<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeMap<String, usize>
 
 /// From lines of /proc/net/tcp.
 fn ports<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeSet<u16> {
-    let port = |line: &str| {
-        u16::from_str_radix(line.split_whitespace().nth(1)?.split_once(':')?.1, 16).ok()
-    };
-    lines
-        .filter_map(port)
+    parse_listeners(lines)
+        .iter()
+        .map(std::net::SocketAddr::port)
         .filter(|it| *it < FIRST_EPHEMERAL_PORT)
         .collect()
 }

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use banquet_sdk::Error;
 use banquet_sdk::project_copy::{Publisher, ServicePort};
-use banquet_sdk_tools::os::ports::{PortLock, find_listener, is_served, list_connections};
+use banquet_sdk_tools::os::ports::{PortLock, is_served};
 use banquet_sdk_tools::process::can_redirect;
+use banquet_sdk_tools::sockets::{find_listener, list_connections};
 use banquet_sdk_tools::tasks::spawn_blocking;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep, timeout};

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use banquet_sdk::project_copy::{Publisher, ServicePort, WRAPPER_CALLS};
-use banquet_sdk_tools::os::ports::list_connections;
+use banquet_sdk_tools::sockets::list_connections;
 use regex::Regex;
 
 use super::address::read_scripts;
