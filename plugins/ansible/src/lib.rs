@@ -18,4 +18,3 @@ mod workstation;
 
 pub use cluster::{ClusterProvisioner, ClusterVerifier};
 pub use provisioner::Ansible;
-pub use settings::{Config, Place, Variables, Verbosity};

@@ -29,7 +29,7 @@ use bash::Bash;
 /// Keys of Test Kitchen's that say where the gems are. None has an effect here.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct Config {
+pub(crate) struct Config {
     /// Without effect: where the gem's program is.
     pub busser_bin: Option<Value>,
     /// Without effect: where Chef's Ruby is.

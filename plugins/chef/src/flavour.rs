@@ -59,7 +59,7 @@ pub struct Flavour {
     pub name: &'static str,
     pub kind: Kind,
     /// The product to install where the configuration does not say: `chef` or `cinc`.
-    pub product: &'static str,
+    pub(crate) product: &'static str,
 }
 
 pub const ALL: [Flavour; 11] = {
@@ -139,16 +139,16 @@ impl Flavour {
         }
     }
 
-    pub fn is_policyfile_zero(&self) -> bool {
+    pub(crate) fn is_policyfile_zero(&self) -> bool {
         self.name == POLICYFILE_ZERO
     }
 
-    pub fn writes_node_file(&self) -> bool {
+    pub(crate) fn writes_node_file(&self) -> bool {
         self.name == NODES
     }
 
     /// This provisioner and its settings, with the defaults that depend on the name or the project.
-    pub fn resolve(mut self, cx: &Context) -> Result<(Self, Settings)> {
+    pub(crate) fn resolve(mut self, cx: &Context) -> Result<(Self, Settings)> {
         let mut settings = Settings::of(cx)?;
         if self.name.starts_with("chef_") && cinc::is_used(cx) {
             self.product = "cinc";
@@ -161,7 +161,7 @@ impl Flavour {
     }
 
     /// The product to install. In older files it is the installer's option `-P`.
-    pub fn product<'a>(&self, settings: &'a Settings) -> &'a str {
+    pub(crate) fn product<'a>(&self, settings: &'a Settings) -> &'a str {
         let options = settings.chef_omnibus_install_options.as_deref();
         let mut words = options.unwrap_or_default().split_whitespace();
         let from_options = words.find(|word| *word == "-P").and_then(|_| words.next());
@@ -170,12 +170,12 @@ impl Flavour {
     }
 
     /// Whether the product is one of Cinc's.
-    pub fn is_cinc(&self, settings: &Settings) -> bool {
+    pub(crate) fn is_cinc(&self, settings: &Settings) -> bool {
         self.product(settings).starts_with("cinc")
     }
 
     /// The keys of every tool: kitchen-dokken has defaults of its own (provisioner/dokken.rb).
-    pub fn base(&self, cx: &Context) -> Result<Base> {
+    pub(crate) fn base(&self, cx: &Context) -> Result<Base> {
         let section = cx.section.written();
         let mut base = Base::of(cx, "kitchen")?;
         if self.kind == Kind::Dokken {
@@ -201,7 +201,7 @@ impl Flavour {
     }
 
     /// Directory that the product is installed in.
-    pub fn installed_in(&self, settings: &Settings) -> String {
+    pub(crate) fn installed_in(&self, settings: &Settings) -> String {
         match &settings.chef_omnibus_root {
             Some(root) => root.trim_end_matches('/').to_owned(),
             None if self.product(settings) == "chef-ice" => habitat_root(settings.shell).into(),
@@ -226,7 +226,7 @@ impl Flavour {
         (path, self.program_setting(settings).0)
     }
 
-    pub fn configured_program<'a>(&self, settings: &'a Settings) -> Option<&'a str> {
+    pub(crate) fn configured_program<'a>(&self, settings: &'a Settings) -> Option<&'a str> {
         self.program_setting(settings).1.map(str::trim)
     }
 
@@ -240,7 +240,7 @@ impl Flavour {
     }
 
     /// The program's name, such as `cinc-solo`.
-    pub fn program_name(&self, settings: &Settings) -> String {
+    pub(crate) fn program_name(&self, settings: &Settings) -> String {
         let brand = if self.is_cinc(settings) {
             "cinc"
         } else {
@@ -254,7 +254,7 @@ impl Flavour {
     }
 
     /// The program's path in an installation at `root`.
-    pub fn program_in(&self, settings: &Settings, root: &str) -> String {
+    pub(crate) fn program_in(&self, settings: &Settings, root: &str) -> String {
         let name = self.program_name(settings);
         match settings.shell {
             Shell::Posix => format!("{root}/bin/{name}"),
@@ -263,7 +263,7 @@ impl Flavour {
     }
 
     /// Name of the configuration file, and the settings for it.
-    pub fn config_file<'a>(
+    pub(crate) fn config_file<'a>(
         &self,
         settings: &'a Settings,
     ) -> Option<(&'static str, &'a serde_json::Map<String, serde_json::Value>)> {

@@ -28,4 +28,3 @@ mod tools;
 mod warnings;
 
 pub use provisioner::Chef;
-pub use settings::{Settings, Strategy};

@@ -197,7 +197,7 @@ impl Settings {
     }
 
     /// Number of times that the client runs in one converge.
-    pub fn converges(&self) -> Result<u32> {
+    pub(crate) fn converges(&self) -> Result<u32> {
         let Some(text) = &self.multiple_converge else {
             return Ok(1);
         };
@@ -212,7 +212,7 @@ impl Settings {
     }
 
     /// Patterns of the files of a cookbook that are sent.
-    pub fn cookbook_files(&self) -> &str {
+    pub(crate) fn cookbook_files(&self) -> &str {
         self.cookbook_files_glob
             .as_deref()
             .unwrap_or(COOKBOOK_FILES)
@@ -225,7 +225,7 @@ impl Settings {
     }
 
     /// The entries of the run list.
-    pub fn run_list(&self) -> Vec<&str> {
+    pub(crate) fn run_list(&self) -> Vec<&str> {
         self.run_list
             .0
             .iter()

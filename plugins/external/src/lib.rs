@@ -16,7 +16,7 @@ use banquet_sdk::{
 };
 use serde_json::Value;
 
-pub use config::Config;
+use config::Config;
 use provider::Provider;
 use request::PROVIDERS;
 

@@ -8,7 +8,7 @@ use banquet_sdk::{Context, ErrorKind, PluginInfo, Result, State, TestCase, Tests
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::tool::{self, Base};
 use banquet_sdk_tools::{cases, impl_verifier, on_machine};
-pub use config::Config;
+use config::Config;
 use config::GOSS;
 
 const INSTALL: &str = "It is fetched from `goss_link` before the first tests; name another address \

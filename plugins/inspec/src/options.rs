@@ -37,7 +37,7 @@ pub(crate) struct Options {
 
 impl Options {
     /// Reads the user's file, which InSpec ignores once it has `--config`.
-    pub fn of_user(cx: &Context) -> Result<Self> {
+    pub(crate) fn of_user(cx: &Context) -> Result<Self> {
         let directory = std::env::var_os("INSPEC_CONFIG_DIR")
             .map(PathBuf::from)
             .or_else(|| Some(std::env::home_dir()?.join(".inspec")));
@@ -72,13 +72,13 @@ impl Options {
     }
 
     /// The reporters that the user's file names.
-    pub fn reporters(&self) -> Option<&Map<String, Value>> {
+    pub(crate) fn reporters(&self) -> Option<&Map<String, Value>> {
         let reporters = self.sections.get("reporter")?.as_object();
         reporters.filter(|reporters| !reporters.is_empty())
     }
 
     /// Adds the options that reach the instance.
-    pub fn add_target(&mut self, target: Map<String, Value>) {
+    pub(crate) fn add_target(&mut self, target: Map<String, Value>) {
         if target.get("backend") == Some(&json!("ssh")) {
             self.cli_options.remove("sudo");
         }
@@ -86,7 +86,12 @@ impl Options {
     }
 
     /// Adds the verifier's settings. The values of inputs go into a file of `stage`.
-    pub fn add_settings(&mut self, cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
+    pub(crate) fn add_settings(
+        &mut self,
+        cx: &Context,
+        config: &Config,
+        stage: &Stage,
+    ) -> Result<()> {
         let mut inputs = config.files(&cx.root, [&config.input_files, &config.attrs]);
         let values = config.inputs();
         if !values.is_empty() {
@@ -142,7 +147,7 @@ impl Options {
         ARGUMENT_ONLY.into_iter().filter_map(argument).collect()
     }
 
-    pub fn into_json(self) -> Value {
+    pub(crate) fn into_json(self) -> Value {
         let has_plugins = self.sections.contains_key("plugins");
         let mut file = self.sections;
         let version = if has_plugins { "1.2" } else { "1.1" };

@@ -11,4 +11,3 @@ mod settings;
 mod stage;
 
 pub use provisioner::Puppet;
-pub use settings::Config;

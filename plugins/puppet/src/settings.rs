@@ -219,7 +219,7 @@ pub struct WithoutEffect {
 
 impl Config {
     /// Where Puppet's own configuration is on the instance.
-    pub fn puppet_dir(&self) -> &'static str {
+    pub(crate) fn puppet_dir(&self) -> &'static str {
         if self.require_puppet_collections {
             "/etc/puppetlabs/puppet"
         } else {
@@ -237,7 +237,7 @@ impl Config {
     }
 
     /// Where Hiera data goes on the instance.
-    pub fn hiera_data_remote(&self) -> &str {
+    pub(crate) fn hiera_data_remote(&self) -> &str {
         match (
             &self.hiera_data_remote_path,
             self.require_puppet_collections,
@@ -249,7 +249,7 @@ impl Config {
     }
 
     /// Directory of environments on the instance.
-    pub fn environments(&self) -> &str {
+    pub(crate) fn environments(&self) -> &str {
         let old = self.puppet_version.as_ref();
         match &self.puppet_environmentpath_remote_path {
             Some(path) => path,

@@ -12,4 +12,3 @@ mod solo;
 mod states;
 
 pub use provisioner::Salt;
-pub use settings::{Config, Dependency, Directory, RemoteStates, Repository};

@@ -90,7 +90,7 @@ impl Config {
     }
 
     /// The user's own command, where there is one.
-    pub fn custom(&self) -> Option<&str> {
+    pub(crate) fn custom(&self) -> Option<&str> {
         let command = self.custom_serverspec_command.as_ref();
         command
             .or(self.serverspec_command.as_ref())
@@ -98,15 +98,15 @@ impl Config {
     }
 
     /// Whether the tests are those of the suite's directory.
-    pub fn own_tests(&self) -> bool {
+    pub(crate) fn own_tests(&self) -> bool {
         self.default_pattern || self.patterns.0.is_empty()
     }
 
-    pub fn rspec(&self) -> String {
+    pub(crate) fn rspec(&self) -> String {
         program(self.rspec_path.as_deref(), "rspec")
     }
 
-    pub fn bundle(&self) -> String {
+    pub(crate) fn bundle(&self) -> String {
         program(self.bundler_path.as_deref(), "bundle")
     }
 

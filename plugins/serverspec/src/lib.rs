@@ -19,7 +19,7 @@ use banquet_sdk_tools::tool::{self, Base};
 use banquet_sdk_tools::{busser, impl_verifier};
 
 pub use awspec::Awspec;
-pub use config::Config;
+use config::Config;
 use config::INSTALL;
 
 #[derive(Clone, Copy, Debug)]

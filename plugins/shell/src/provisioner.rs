@@ -78,7 +78,7 @@ impl Config {
 /// Arguments of a script.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a text or a list of texts")]
-pub enum Arguments {
+pub(crate) enum Arguments {
     /// Words, each as it is.
     Words(Vec<Text>),
     /// A text for the instance's shell.

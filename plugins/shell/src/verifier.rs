@@ -22,7 +22,7 @@ use crate::reports::Reports;
 /// Settings of the verifier, Test Kitchen's (verifier/shell.rb) but for `environment`.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct Config {
+pub(crate) struct Config {
     /// The command; its exit code is the result. Without one there is no test.
     pub command: String,
     /// Whether the command runs on the instance instead of the workstation.
@@ -45,7 +45,7 @@ pub struct Config {
 /// How a command runs on the workstation: the options of Mixlib::ShellOut that files use.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct ShelloutOpts {
+pub(crate) struct ShelloutOpts {
     /// Directory; default: that of the configuration.
     pub cwd: Option<String>,
     /// Variables of the command.

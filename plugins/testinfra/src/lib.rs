@@ -14,7 +14,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::{impl_verifier, tool};
 
-pub use config::Config;
+use config::Config;
 use config::{INSTALL, TESTINFRA};
 
 #[derive(Clone, Copy, Debug, Default)]
