@@ -3,7 +3,7 @@
 use banquet_core::matrix::actions::Form;
 use banquet_core::plan::Command;
 use banquet_core::record::Provenance;
-use banquet_core::state::{Broken, Damage};
+use banquet_core::state::{Broken, Impact};
 use banquet_core::verdict::{Counts, Verdict};
 use clap::ValueEnum;
 use jiff::Timestamp;
@@ -215,11 +215,11 @@ impl From<&Broken> for FaultView {
     fn from(fault: &Broken) -> Self {
         Self {
             step: fault.step.clone(),
-            kind: match &fault.what {
-                Damage::Cut => FaultKind::Partition,
-                damage if damage.is_of_power() => FaultKind::Power,
-                damage if damage.is_of_links() => FaultKind::Network,
-                _ => FaultKind::Other,
+            kind: match fault.fault.impact {
+                Impact::Off | Impact::Paused => FaultKind::Power,
+                Impact::Links if fault.is_partition() => FaultKind::Partition,
+                Impact::Links => FaultKind::Network,
+                Impact::At(_) => FaultKind::Other,
             },
             groups: fault.groups.clone(),
             since: fault.since,

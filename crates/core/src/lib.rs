@@ -4,7 +4,6 @@
 //! without being meant to. A [`Session`] leads through all of it, and [`inspect`] answers
 //! questions about it outside of a run.
 
-mod compat;
 pub mod config;
 pub mod event;
 // Shared with the command line. Other programs use `kitchen explore --format json`.
@@ -35,3 +34,4 @@ pub mod verdict;
 
 pub use banquet_erb::Environment;
 pub use session::{Session, SessionOptions};
+pub use steps::blocks::chaos::shrink::Suspect;

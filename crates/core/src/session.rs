@@ -6,7 +6,6 @@ use std::time::Instant;
 
 use banquet_sdk_tools::Secrets;
 
-use crate::compat::tree::{TABLE, read_node, read_plan, write_plan};
 use crate::config::{self, Config, LoadOptions, Problem, Severity};
 use crate::matrix::{Cluster, Instance, Matrix, Selection, load_without_steps, read_single_step};
 use crate::plan::{self, Command, Facts, Obstacle, Plan, Planner, Strays, Subject};
@@ -184,10 +183,8 @@ impl Session {
         if matches!(command, Command::Destroy | Command::Test) {
             facts.strays = self.strays();
         }
-        let mut tasks = self
-            .planner(&facts)
-            .plan_tasks(&TABLE, &subjects, command, options)?;
-        for task in &mut tasks {
+        let mut plan = self.planner(&facts).plan(&subjects, command, options)?;
+        for task in &mut plan.tasks {
             task.weak_passes = review_plan(task, self.matrix(), command);
             task.refuse_weak_passes();
             if task.is_gate {
@@ -195,7 +192,7 @@ impl Session {
                 task.obstacles.extend(obstacles);
             }
         }
-        Ok(write_plan(command, tasks))
+        Ok(plan)
     }
 
     /// In a gate, the warnings about the files are errors.
@@ -226,11 +223,7 @@ impl Session {
         let (config, secrets) = (self.configuration(), self.secrets());
         let node = read_single_step(step, cluster, config, self.registry(), secrets)?;
         let facts = Facts::read(self.project(), &[Subject::Cluster(cluster.clone())]);
-        let cluster = plan::tree::Cluster::read(&TABLE, cluster);
-        let (command, task) = self
-            .planner(&facts)
-            .plan_single_step(&cluster, read_node(&node));
-        Ok(write_plan(command, vec![task]))
+        Ok(self.planner(&facts).plan_single_step(cluster, node))
     }
 
     /// Whether `cluster` has a fault in force that [`Session::plan_step`] has not left on purpose.
@@ -280,13 +273,7 @@ impl Session {
             options.require_tests |= matches!(plan.command, Command::Test | Command::Verify);
         }
         let config = Some(self.configuration.clone());
-        run::start_with_config(
-            read_plan(plan),
-            self.kitchen.clone(),
-            config,
-            options,
-            control,
-        )
+        run::start_with_config(plan, self.kitchen.clone(), config, options, control)
     }
 
     /// The saved disks of the project.

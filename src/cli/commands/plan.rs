@@ -92,7 +92,7 @@ fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError
                 &task.cluster,
             ) {
                 (Some(index), _) => Ok(index),
-                (None, Some(cluster)) => plan::number(cluster, step),
+                (None, Some(cluster)) => plan::find_step_number(cluster, step),
                 (None, None) => Err(plan::Error::NotACluster(task.subject.name().into())),
             }
         })

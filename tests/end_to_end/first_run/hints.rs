@@ -1,7 +1,7 @@
 //! A hint leads to what the user meant.
 
 use banquet_core::matrix::WarningCode;
-use banquet_core::matrix::actions::ACTIONS;
+use banquet_core::matrix::actions::Form;
 
 use crate::support::{Project, Ran};
 
@@ -106,13 +106,12 @@ fn unknown_help_topic_names_the_lists() {
 #[test]
 fn help_takes_every_step_and_warning_code() {
     let project = Project::new();
-    for form in ACTIONS.iter().filter(|it| it.is_line() || it.is_key()) {
+    for form in Form::all().filter(|it| it.is_line() || it.is_key()) {
         let page = project
             .kitchen(&format!("help {}", form.word))
             .succeeds()
             .prints(form.usage);
-        form.keys
-            .iter()
+        form.keys()
             .fold(page, |page, key| page.prints(&format!(" {key}: ")));
     }
     for code in WarningCode::ALL.iter().map(|it| it.name()) {

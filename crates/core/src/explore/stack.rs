@@ -20,7 +20,7 @@ use super::settings::{Concurrency, Settings};
 use super::upgrade::old_release::OldRelease;
 use crate::config::{self, Problem, Problems, Report};
 use crate::matrix::steps::names::stem;
-use crate::matrix::{Action, Cluster, Instance, Step};
+use crate::matrix::{Cluster, Instance, Step};
 use crate::plan::{self, Command, Plan};
 use crate::{Session, SessionOptions};
 
@@ -364,8 +364,7 @@ impl Stack {
 
     /// Whether the setup has commands that `recreate` does not repeat.
     pub(super) fn has_setup_commands(&self) -> bool {
-        let is_command =
-            |step: &Step| matches!(step.action, Action::Exec { .. } | Action::Run { .. });
+        let is_command = |step: &Step| matches!(step.form().word, "exec" | "run");
         let mut setup = self.cluster.steps[..self.template.inherited].iter();
         self.settings.prepare.is_some() || setup.any(|node| node.has(&is_command))
     }

@@ -8,9 +8,9 @@ mod reach;
 mod read;
 mod split;
 mod tag;
-mod vocabulary;
 mod wrong;
 
+pub(crate) use names::OUTPUTS;
 pub(crate) use names::ROOTS;
 pub use names::{Names, parse_port};
 pub use place::exact;
@@ -18,7 +18,6 @@ pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};
 pub(crate) use read::{SHOW_OUTPUT, read_setting, read_step};
 pub use read::{Template, read};
 pub use split::peers;
-pub(crate) use vocabulary::{OUTPUTS, Vocabulary};
 pub use wrong::Wrong;
 
 #[cfg(test)]

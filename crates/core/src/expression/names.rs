@@ -11,6 +11,9 @@ pub(crate) const ROOTS: [&str; 6] = [
     "peers", "cluster", "instance", "suite", "platform", "member",
 ];
 
+/// The word of outputs, both at the start of a path and as a fact of a member.
+pub(crate) const OUTPUTS: &str = "outputs";
+
 /// What is known of every member.
 pub const FACTS: [&str; 6] = [
     "suite", "instance", "platform", "hostname", "address", "roles",
@@ -65,6 +68,8 @@ pub struct Names {
     pub of_member: bool,
     /// Whether it is in a turn of `rolling`: then there is `member`.
     pub rolling: bool,
+    /// Without a driver that has outputs, `{{outputs.x}}` is text for another tool.
+    pub has_outputs: bool,
 }
 
 impl Names {
@@ -77,6 +82,8 @@ impl Names {
             in_cluster: cluster.is_some(),
             of_member: member.is_some(),
             rolling: rolling && member.is_some(),
+            has_outputs: cluster.is_some_and(Cluster::has_outputs)
+                || member.is_some_and(|member| member.driver.section.has_outputs()),
         }
     }
 
@@ -86,6 +93,9 @@ impl Names {
         let Some((word, rest)) = path.split_once('.') else {
             return false;
         };
+        if self.is_output(path) || (matches!(word, "instance" | "member") && self.is_output(rest)) {
+            return true;
+        }
         // Other tools have an `instance.port` or `instance.ports.http` of their own.
         let port = rest.strip_prefix("ports.").unwrap_or_default();
         let is_port = port.starts_with(|c: char| c.is_ascii_digit() || c == '[');
@@ -120,14 +130,24 @@ impl Names {
     }
 
     /// Whether `path` begins with a word of ours and goes on.
-    pub fn begins(path: &str) -> bool {
-        path.split_once('.')
-            .is_some_and(|(word, _)| ROOTS.contains(&word))
+    pub fn begins(&self, path: &str) -> bool {
+        self.is_output(path)
+            || path
+                .split_once('.')
+                .is_some_and(|(word, _)| ROOTS.contains(&word))
+    }
+
+    fn is_output(&self, path: &str) -> bool {
+        self.has_outputs
+            && path
+                .split_once('.')
+                .is_some_and(|(word, _)| word == OUTPUTS)
     }
 
     /// What `word` leads to from a thing of `shape`.
     pub fn step(&self, shape: Shape, word: &str) -> Result<Shape, Wrong> {
         match shape {
+            Shape::Root | Shape::Member if self.has_outputs && word == OUTPUTS => Ok(Shape::Output),
             Shape::Root => self.root(word),
             Shape::Peers => self.peer(word),
             Shape::Roles if self.roles.iter().any(|role| role == word) => Ok(Shape::Members),

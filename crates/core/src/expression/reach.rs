@@ -2,8 +2,8 @@
 
 use std::net::Ipv6Addr;
 
+use super::names::Names;
 use super::names::{Shape, parse_port};
-use super::vocabulary::Vocabulary;
 use super::wrong::Wrong;
 
 /// The members that a path can mean.
@@ -48,7 +48,7 @@ impl Reached {
         }
     }
 
-    pub fn step(self, names: &Vocabulary, word: &str) -> Result<Self, Wrong> {
+    pub fn step(self, names: &Names, word: &str) -> Result<Self, Wrong> {
         let shape = names.step(self.shape, word)?;
         let owner = match (self.shape, shape) {
             (Shape::Root, Shape::Member) => Some(Owner::Own),

@@ -6,7 +6,6 @@ use super::names::{Names, SHORT_FORMS, Shape};
 use super::reach::{EndpointUse, Reached};
 use super::split::{BLOCKS, HELPERS, Piece, split_text};
 use super::tag::{Kind, Tag, Word};
-use super::vocabulary::Vocabulary;
 use super::wrong::{ESCAPE, Wrong};
 
 /// So many loops may be in each other: more would run for hours in a large cluster.
@@ -62,20 +61,16 @@ pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
 }
 
 /// Like [`read`], with outputs.
-pub(crate) fn read_setting(text: &str, names: &Vocabulary) -> Result<Option<Template>, Wrong> {
+pub(crate) fn read_setting(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, false)?, names)
 }
 
 /// As [`read`], for the text of a step, which can also have short forms such as `{{suite}}`.
-pub(crate) fn read_step(text: &str, names: &Vocabulary) -> Result<Option<Template>, Wrong> {
+pub(crate) fn read_step(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, true)?, names)
 }
 
-fn template(
-    text: &str,
-    pieces: &[Piece<'_>],
-    names: &Vocabulary,
-) -> Result<Option<Template>, Wrong> {
+fn template(text: &str, pieces: &[Piece<'_>], names: &Names) -> Result<Option<Template>, Wrong> {
     if text.is_empty() || matches!(pieces, [Piece::Text(same)] if same.len() == text.len()) {
         return Ok(None);
     }
@@ -116,7 +111,7 @@ struct Open<'a> {
 }
 
 struct Reader<'a> {
-    names: &'a Vocabulary,
+    names: &'a Names,
     blocks: Vec<Open<'a>>,
     template: Template,
 }

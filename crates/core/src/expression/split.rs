@@ -2,7 +2,6 @@
 
 use super::names::Names;
 use super::tag::{Kind, Tag, Word, is_of_path};
-use super::vocabulary::Vocabulary;
 use super::wrong::{ESCAPE, Wrong};
 
 /// Blocks of ours.
@@ -26,7 +25,7 @@ pub enum Piece<'a> {
 /// In a step, short forms such as `{{suite}}` are ours too.
 pub fn split_text<'a>(
     text: &'a str,
-    vocabulary: &Vocabulary,
+    names: &Names,
     in_step: bool,
 ) -> Result<Vec<Piece<'a>>, Wrong> {
     let mut pieces = Vec::new();
@@ -35,8 +34,8 @@ pub fn split_text<'a>(
     while let Some(found) = text[at..].find("{{") {
         let braces = at + found;
         let inner = text[braces..].trim_start_matches('{');
-        let is_ours = !open.is_empty() || (in_step && vocabulary.names.has_short_form(inner));
-        let Some(begin) = begin(text, braces, is_ours, vocabulary) else {
+        let is_ours = !open.is_empty() || (in_step && names.has_short_form(inner));
+        let Some(begin) = begin(text, braces, is_ours, names) else {
             at = braces + run(&text[braces..]);
             continue;
         };
@@ -110,7 +109,7 @@ pub fn peers(text: &str, names: &Names) -> Vec<(String, String)> {
 
 /// Where the expression of ours begins that has its braces at `braces`; none where they are not
 /// ours. Of more braces than two, those before the last two are text.
-fn begin(text: &str, braces: usize, is_ours: bool, vocabulary: &Vocabulary) -> Option<usize> {
+fn begin(text: &str, braces: usize, is_ours: bool, names: &Names) -> Option<usize> {
     let rest = &text[braces..];
     let many = run(rest);
     let triple = many >= 3 && {
@@ -120,7 +119,7 @@ fn begin(text: &str, braces: usize, is_ours: bool, vocabulary: &Vocabulary) -> O
     };
     let begin = braces + many - if triple { 3 } else { 2 };
     let inner = text[braces + many..].trim_start_matches('~').trim_start();
-    let ours = is_ours || vocabulary.owns(subject(inner));
+    let ours = is_ours || names.owns(subject(inner));
     ours.then_some(begin)
 }
 

@@ -10,6 +10,7 @@ fn names() -> Names {
         in_cluster: true,
         of_member: true,
         rolling: false,
+        has_outputs: false,
     }
 }
 

@@ -116,7 +116,7 @@ impl Doctor<'_> {
             .cluster
             .iter()
             .flat_map(|it| self.session.recorded_faults(it));
-        faults.any(|it| it.what.is_of_power() && it.concerns(&instance.name))
+        faults.any(|it| it.fault.impact.is_power() && it.concerns(&instance.name))
     }
 
     /// Settings that are less secure than the defaults, and private keys that others can read.

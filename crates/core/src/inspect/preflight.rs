@@ -10,7 +10,7 @@ use crate::Session;
 use crate::config::{Config, Problem, Severity};
 use crate::matrix::{Cluster, Instance, Selection};
 use crate::plan::{Command, Facts, Obstacle, Options, Plan, Planner, Subject};
-use crate::verdict::rules::review_plan;
+use crate::verdict::rules::plan::review_plan;
 
 impl Session {
     /// The errors for which `command` must not start on `selection`: the configuration is known to

@@ -7,7 +7,7 @@ use banquet_sdk::Section;
 
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
-use crate::matrix::actions::ACTIONS;
+use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Kind, Plugins, find_overruled_exclusion, plugin_uses, strangers};
 use crate::registry::Registry;
 use crate::run::check_hook;
@@ -88,7 +88,7 @@ pub(super) fn hooks(config: &Config) -> Vec<Problem> {
     let known: Vec<String> = ["pre", "post", "finally"]
         .iter()
         .flat_map(|timing| {
-            let actions = ACTIONS.iter().filter(|action| action.doing.is_some());
+            let actions = Form::all().filter(|action| action.doing.is_some());
             actions.map(move |action| format!("{timing}_{}", action.word))
         })
         .collect();

@@ -13,7 +13,7 @@ use super::unknown_keys::{hooks, unknown_keys};
 use crate::SessionOptions;
 use crate::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
 use crate::matrix::{Instance, Kind, Matrix, plugin_uses};
-use crate::plan::{Facts, Planner, misnamed};
+use crate::plan::{Facts, Planner, find_misnamed};
 use crate::registry::Registry;
 use crate::state::Project;
 
@@ -169,7 +169,7 @@ fn check_matrix(config: &Config, registry: &Registry, problems: &mut Vec<Problem
 
 /// Expressions that name nothing.
 fn expressions(matrix: &Matrix, config: &Config) -> Vec<Problem> {
-    let found = misnamed(matrix).into_iter().map(|it| {
+    let found = find_misnamed(matrix).into_iter().map(|it| {
         let problem = Problem::error(it.wrong.to_string()).help(it.wrong.help);
         match &it.at {
             Some(at) => problem.at_origin(&config.sources, at, "here"),

@@ -2,4 +2,3 @@
 
 pub use super::model::action::ActionKind;
 pub use super::steps::form::{Effect, Form};
-pub use crate::compat::ACTIONS;

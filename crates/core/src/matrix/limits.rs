@@ -7,7 +7,7 @@ use banquet_sdk::values::{ParseError, parse_duration};
 
 use super::duration;
 use crate::config::{Config, Problem, Problems};
-use crate::matrix::model::step::TimeLimit;
+use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::values::fields::sentence;
 use crate::matrix::values::notation::{self, Quantity};
 

@@ -26,23 +26,20 @@ pub(crate) mod values;
 pub(crate) use keeping::Limits;
 pub use keeping::{Keeping, snapshot_name};
 pub use model::action::ActionKind;
-pub(crate) use model::action::Settings as ReinstallSettings;
 pub use model::by_suite::BySuite;
+pub use model::choice::{Choice, Share};
 pub use model::cluster::{Cluster, Matrix};
-pub use model::fault::{Chaos, Choice, Fault, Inside, OwnFault, Packets, Share};
-pub use model::heartbeat::{Heartbeat, Probe};
 pub(crate) use model::instance::plugin_uses;
 pub use model::instance::{Instance, PluginUse, Service};
 pub use model::kind::Kind;
 pub use model::omissions::Omission;
+pub use model::options::{FailureReason, Repeat, StepGroup, StepOptions};
+pub use model::own_fault::OwnFault;
 pub use model::settings::Settings;
-pub use model::step::{
-    Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepGroup,
-    StepNode, StepOptions, TimeLimit, each,
-};
+pub use model::step::{Action, Block, Part, Step, StepNode, each};
+pub use model::time_limit::TimeLimit;
 pub use model::weak_pass::{WarningCode, WeakPass};
 pub use model::window::Window;
-pub use model::workload::{Checker, Workload};
 pub(crate) use multisuites::based_on::list_setup;
 pub use names::strangers;
 pub(crate) use names::{Filter, find_overruled_exclusion, joined as instance_name};

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::{Kind, Matrix, NoPlugins, Plugins};
 use crate::config::{self, Config, LoadOptions};
 
@@ -352,33 +354,22 @@ fn a_cluster_has_its_members_in_the_order_of_its_steps() {
     let super::StepNode::Block(block) = &cluster.steps[2] else {
         panic!("a step");
     };
-    let super::Shape::Concurrent(steps) = &block.shape else {
-        panic!("not concurrent");
-    };
-    let [super::StepNode::Step(wait), super::StepNode::Step(run)] = steps.as_slice() else {
+    assert_eq!(block.form.word, "concurrent");
+    let [super::StepNode::Step(wait), super::StepNode::Step(run)] = block.children.as_slice()
+    else {
         panic!("not two steps");
     };
-    let condition = super::Condition::Port(80);
-    let interval = Duration::from_millis(500);
-    assert_eq!(
-        wait.action,
-        super::Action::Wait {
-            condition,
-            interval
-        }
-    );
+    let keys = wait.behavior().to_json();
+    assert_eq!(keys["condition"], json!({"Port": 80}));
+    assert_eq!(keys["interval"], json!(Duration::from_millis(500)));
     assert_eq!(wait.options.timeout, Some(Duration::from_secs(60)));
     assert_eq!(
         (wait.suite.as_deref(), run.suite.as_deref()),
         (Some("web1"), None)
     );
-    let environment = [("A", "1"), ("B", "x")].map(|(key, value)| (key.into(), value.into()));
-    let run_action = super::Action::Run {
-        command: "echo {{peers.web1.address}}".into(),
-        cwd: None,
-        environment: environment.into(),
-    };
-    assert_eq!(run.action, run_action);
+    let keys = run.behavior().to_json();
+    assert_eq!(keys["command"], "echo {{peers.web1.address}}");
+    assert_eq!(keys["environment"], json!({"A": "1", "B": "x"}));
     assert_eq!(
         run.origin.as_ref().map(|it| (it.line, it.column)),
         Some((17, 13))

@@ -10,8 +10,7 @@ use banquet_sdk_tools::shell::Commands;
 use regex::Regex;
 
 use crate::expression::{OUTPUTS, ROOTS};
-use crate::matrix::Instance;
-use crate::plan::tree::{Action, Cluster, Step, StepNode};
+use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
 use crate::registry::Registry;
 use crate::timeline::outline::CommandFacts;
 

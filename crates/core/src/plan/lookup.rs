@@ -10,17 +10,13 @@ use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, show
 use super::context;
 use super::planner::Planner;
 use super::task::{FoundTests, Sought, Subject, Verified};
-use crate::matrix::{self, Instance};
-use crate::plan::tree::{Item, Step, Task, each};
+use crate::matrix::{Instance, Step, each};
+use crate::plan::{Item, Task};
 
 impl Sought {
     /// Without `verify`, it has the directories of all steps that verify `instance`.
-    pub(crate) fn of_verify(
-        task: &super::task::Task,
-        instance: &Instance,
-        verify: Option<&matrix::Step>,
-    ) -> Self {
-        let steps: Vec<&matrix::Step> = match (verify, &task.cluster) {
+    pub(crate) fn of_verify(task: &Task, instance: &Instance, verify: Option<&Step>) -> Self {
+        let steps: Vec<&Step> = match (verify, &task.cluster) {
             (Some(step), _) => vec![step],
             (None, Some(cluster)) => {
                 let steps = cluster.verifies(&instance.suite).iter();
@@ -36,7 +32,7 @@ impl Sought {
         });
         let mut names: Vec<String> = Vec::new();
         // Who names the directory means it: other tests are no substitute.
-        if let [matrix::Step { options, .. }] = steps[..] {
+        if let [Step { options, .. }] = steps[..] {
             names.extend(options.tests_dir.clone());
         }
         let alone = !names.is_empty();
@@ -95,13 +91,13 @@ pub(super) fn wrong_tests_dir(
 }
 
 fn verified(instance: &str, step: Option<&Step>) -> Verified {
-    let address = step.map(|step| Arc::as_ptr(&step.released).addr());
+    let address = step.map(|step| std::ptr::from_ref(step).addr());
     (instance.to_owned(), address)
 }
 
 impl Task {
     /// Where an action on `instance` looks for tests.
-    pub fn sought(&self, instance: &Instance, step: Option<&Step>) -> Sought {
+    pub(crate) fn sought(&self, instance: &Instance, step: Option<&Step>) -> Sought {
         if let Some(verify) = step.filter(|step| step.form().runs_tests) {
             return Sought::of_verify(self, instance, Some(verify));
         }

@@ -1,8 +1,8 @@
 //! Turns a task into the first observations of its timeline.
 
 use super::api::fault::Persistence;
-use super::tree::{StepNode, Task};
-use crate::matrix::WarningCode;
+use crate::matrix::{StepNode, WarningCode};
+use crate::plan::Task;
 use crate::timeline::Observed;
 use crate::timeline::outline::{MemberOutline, Outline, StepOutline, Trait};
 
@@ -85,7 +85,7 @@ fn outline_step(task: &Task, path: &[usize], node: &StepNode) -> StepOutline {
         StepNode::Block(block) => {
             add(Trait::Parallel, form.is_parallel);
             add(Trait::EqualBranches, form.has_equal_branches);
-            outline.background = block.shape.behavior.background_count();
+            outline.background = block.behavior.background_count();
         }
     }
     outline

@@ -3,8 +3,7 @@
 use super::command_text::classify_expected_failures;
 use super::facts::Facts;
 use super::request::{Command, Error, Options};
-use super::task::Subject;
-use super::tree::{ClusterReader, StepTable, Task};
+use super::task::{Plan, Subject, Task};
 use crate::matrix::Matrix;
 use crate::registry::Registry;
 use crate::state::{HeldFaults, Project};
@@ -21,14 +20,14 @@ pub struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// The typed tasks from which [`Planner::plan`] makes a released plan.
-    pub(crate) fn plan_tasks(
+    /// Plans `command` for `subjects`. A task that cannot run has its reasons in `Task::obstacles`, and
+    /// can still be printed.
+    pub fn plan(
         &self,
-        table: &'static StepTable,
         subjects: &[Subject],
         command: Command,
         options: &Options,
-    ) -> Result<Vec<Task>, Error> {
+    ) -> Result<Plan, Error> {
         let is_gate =
             options.gate || (command == Command::Test && self.matrix.gate && !options.no_gate);
         if is_gate && (options.keeps_machines() || options.until.is_some()) {
@@ -36,24 +35,20 @@ impl Planner<'_> {
         }
         let is_judged = matches!(command, Command::Test | Command::Verify | Command::Converge);
         let mut tasks = Vec::with_capacity(subjects.len());
-        let mut clusters = ClusterReader::new(table);
         for subject in subjects {
             let mut task = match subject {
                 Subject::Instance(instance) => {
                     let mut known = self.matrix.clusters.iter();
                     let cluster =
                         known.find(|cluster| instance.cluster.as_ref() == Some(&cluster.name));
-                    let cluster = cluster.map(|cluster| clusters.read(cluster));
                     self.instance(
-                        Task::new(table, subject.clone(), cluster),
+                        Task::new(subject.clone(), cluster.cloned()),
                         instance,
                         command,
                         options,
                     )?
                 }
-                Subject::Cluster(cluster) => {
-                    self.cluster(&clusters.read(cluster), command, options)?
-                }
+                Subject::Cluster(cluster) => self.cluster(cluster, command, options)?,
             };
             if options.failed && task.items.is_empty() {
                 continue;
@@ -67,7 +62,7 @@ impl Planner<'_> {
                 && let Some(record) = self.facts.records.get(&cluster.name)
                 && !task.begins_anew()
             {
-                task.released.left.clone_from(&record.broken);
+                task.left.clone_from(&record.broken);
                 if task.keeps_held_faults && !task.left.is_empty() {
                     let held = HeldFaults::read(&self.project.kitchen(), &cluster.name);
                     task.left.retain(|fault| !held.contains(fault));
@@ -97,10 +92,10 @@ impl Planner<'_> {
             self.check(&mut task, command);
             tasks.push(task);
         }
-        self.excuse_tests_run_elsewhere(&mut tasks, &mut clusters);
+        self.excuse_tests_run_elsewhere(&mut tasks);
         if options.failed && tasks.is_empty() {
             return Err(Error::NothingFailed);
         }
-        Ok(tasks)
+        Ok(Plan { command, tasks })
     }
 }

@@ -8,13 +8,10 @@ use serde_json::Value;
 
 use super::url::WrittenUrl;
 use crate::config::for_each_text;
-use crate::expression::{
-    Endpoint, Names, Owner, Vocabulary, host_and_port, parse_port, read, read_setting,
-};
-use crate::matrix::Instance;
+use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read, read_setting};
+use crate::matrix::{Cluster, Instance, Step, each};
 use crate::plan::api::describe::Request;
 use crate::plan::checks::expressions::mentions_port;
-use crate::plan::tree::{Cluster, Step, each};
 
 /// In a cluster with more ports, only those of expressions count. The size of a process's
 /// environment and the number of sockets are limited.
@@ -56,7 +53,7 @@ impl NamedPorts {
 
     /// The ports in `{{instance.ports.N}}` of an instance outside of clusters.
     pub fn of_instance(instance: &Instance) -> Self {
-        let names = Vocabulary::at_place(None, Some(instance), false);
+        let names = Names::of(None, Some(instance), false);
         let sections: [&Section; 2] = [&instance.provisioner.section, &instance.verifier.section];
         let mut ports = BTreeSet::new();
         for text in sections.into_iter().flat_map(section_texts) {
@@ -168,8 +165,7 @@ impl<'a> Search<'a> {
         for text in sections.into_iter().flat_map(section_texts) {
             self.scan_text(text, Some(member));
         }
-        let services = &self.cluster.services;
-        for step in services.start(member).iter().chain(services.ready(member)) {
+        for step in member.service.start.iter().chain(&member.service.ready) {
             self.scan_step(step, Some(member));
         }
         let settings = &member.driver.section.values;
@@ -188,7 +184,7 @@ impl<'a> Search<'a> {
         for text in behavior
             .expression_texts()
             .into_iter()
-            .chain(section_texts(&step.plugin_settings()))
+            .chain(section_texts(&step.overrides))
         {
             self.scan_text(text, member);
         }
@@ -204,8 +200,7 @@ impl<'a> Search<'a> {
             return;
         }
         // The check of expressions reports the errors.
-        let Ok(Some(template)) =
-            read_setting(text, &Vocabulary::at_place(Some(self.cluster), own, true))
+        let Ok(Some(template)) = read_setting(text, &Names::of(Some(self.cluster), own, true))
         else {
             return;
         };
@@ -257,7 +252,7 @@ mod tests {
         );
         let config = crate::matrix::tests::load(&text).unwrap();
         let matrix = Matrix::build(&config, &NoPlugins).unwrap();
-        let cluster = Cluster::read(&crate::compat::tree::TABLE, &matrix.clusters[0]);
+        let cluster = matrix.clusters[0].clone();
         let ports = NamedPorts::find(&cluster).0;
         let ports = ports.iter();
         ports.map(|(it, port)| port_variable(it, *port)).collect()

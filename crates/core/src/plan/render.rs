@@ -10,19 +10,19 @@ use serde_json::Value;
 use super::request::{Command, DestroyPolicy};
 use super::title::title;
 use crate::config::escaped;
-use crate::matrix::{Instance, Kind, StepOptions};
+use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions};
 use crate::plan::api::describe::PlannedStep;
-use crate::plan::tree::{Item, Step, StepNode, Task};
+use crate::plan::{Item, Plan, Task};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
 /// Values of secrets are masked.
-pub fn render(command: Command, tasks: &[Task]) -> String {
+pub fn render(plan: &Plan) -> String {
     let mut out = String::new();
-    for (index, task) in tasks.iter().enumerate() {
+    for (index, task) in plan.tasks.iter().enumerate() {
         if index > 0 {
             out.push('\n');
         }
-        Printer(&mut out).task(command, task);
+        Printer(&mut out).task(plan.command, task);
     }
     out
 }
@@ -166,7 +166,7 @@ impl Printer<'_> {
                 self.step(depth + 2, task, step, number);
             }
             StepNode::Block(block) => {
-                let kind = block.shape.behavior.describe_order();
+                let kind = block.behavior.describe_order();
                 let group_title = block.options.group.as_ref().map(|_| title(node));
                 let name = group_title.as_ref().or(block.options.name.as_ref());
                 let name = name.map_or_else(|| kind.clone(), |name| format!("{name}: {kind}"));
@@ -178,7 +178,7 @@ impl Printer<'_> {
                     let left = block.left_out().join(", ");
                     self.line(depth + 2, format_args!("run in part, left out: {left}"));
                 }
-                for (index, node) in block.shape.children.iter().enumerate() {
+                for (index, node) in block.children.iter().enumerate() {
                     let number = format!("{number}.{}", block.number(index));
                     self.node(depth + 1, &number, task, node);
                 }
@@ -198,7 +198,7 @@ impl Printer<'_> {
         for line in step.behavior().plan_lines(&planned) {
             self.line(depth, line);
         }
-        self.section(depth, &step.plugin_settings());
+        self.section(depth, &step.overrides);
     }
 }
 

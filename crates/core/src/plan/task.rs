@@ -2,12 +2,11 @@
 
 use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
 use super::title::and_more;
-use super::tree::{self, StepTable};
 use crate::matrix::{Action, Cluster, Instance, Step, StepNode, WeakPass};
 use crate::state::Broken;
 use crate::timeline::outline::CommandFacts;
@@ -55,6 +54,21 @@ pub struct Plan {
     pub command: Command,
     /// One task a subject, in order. Tasks are independent of each other.
     pub tasks: Vec<Task>,
+}
+
+impl crate::record::StepWords {
+    pub fn from_plan(plan: &Plan) -> Self {
+        let mut all = Self::default();
+        for task in &plan.tasks {
+            let words = all.0.entry(task.subject.name().into()).or_default();
+            if let Subject::Cluster(cluster) = &task.subject {
+                cluster.visit_nodes(&mut |path, node| {
+                    words.insert(path.to_vec(), node.word().into());
+                });
+            }
+        }
+        all
+    }
 }
 
 /// The work on one subject: its items run one after another.
@@ -105,8 +119,8 @@ pub struct Task {
     pub(crate) omits_all_checks: bool,
     /// Whether it tests a member, in a plan without its cluster.
     pub(crate) omits_cluster: bool,
-    /// For `reuse`, whose released functions take this type.
-    pub(crate) read_action: fn(&Step) -> tree::Action,
+    /// Caches the test directories of each suite, because finding them visits all `verify` steps.
+    pub(super) sought: Arc<Mutex<HashMap<String, Sought>>>,
 }
 
 /// Something that a task does not run. Directories are relative to the project, if they are in it.
@@ -147,7 +161,7 @@ pub(crate) enum Gap {
 
 impl Task {
     /// A task without any work.
-    pub(super) fn new(table: &StepTable, subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
+    pub(super) fn new(subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
         Self {
             subject,
             cluster,
@@ -172,8 +186,60 @@ impl Task {
             keeps_held_faults: false,
             omits_all_checks: false,
             omits_cluster: false,
-            read_action: table.read_action,
+            sought: Arc::default(),
         }
+    }
+
+    /// Its cluster, unless it works on a single instance.
+    pub(crate) fn whole_cluster(&self) -> Option<&Cluster> {
+        match &self.subject {
+            Subject::Cluster(cluster) => Some(cluster),
+            Subject::Instance(_) => None,
+        }
+    }
+
+    /// The numbered steps that it runs.
+    fn steps(&self) -> impl Iterator<Item = (usize, &StepNode)> {
+        self.items.iter().filter_map(|item| match item {
+            Item::Step { number, node } => Some((*number, node)),
+            _ => None,
+        })
+    }
+
+    /// The number of the first step that it runs.
+    pub(crate) fn first_step(&self) -> Option<usize> {
+        self.steps().next().map(|(number, _)| number)
+    }
+
+    /// True for an instance outside of clusters.
+    pub(crate) fn runs_all_steps(&self) -> bool {
+        let cluster = self.cluster.as_ref();
+        cluster.is_none_or(|cluster| self.steps().count() == cluster.steps.len())
+    }
+
+    /// Whether anything in it gives a verdict.
+    pub fn checks(&self) -> bool {
+        self.items.iter().any(|item| match item {
+            Item::All { action, .. } => action.form.runs_tests,
+            Item::Step { node, .. } => node.checks(),
+            _ => false,
+        })
+    }
+
+    /// Whether a step of it waits for a person.
+    pub fn needs_approval(&self) -> bool {
+        let is_approval = |step: &Step| step.form().needs_person;
+        self.steps().any(|(_, node)| node.has(&is_approval))
+    }
+
+    /// Whether the work begins with the end of all that could be broken.
+    pub fn begins_anew(&self) -> bool {
+        let all = match &self.cluster {
+            Some(cluster) => cluster.members.len(),
+            None => self.subject.members().len(),
+        };
+        matches!(self.items.first(), Some(Item::All { action, members })
+            if action.form.removes_member && members.len() >= all)
     }
 
     /// The word on the command line, if the command of the plan is `command`.

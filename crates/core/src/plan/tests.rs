@@ -190,7 +190,10 @@ fn resume_goes_on_at_the_step_that_failed() {
     let matrix = Matrix::build(&load(CLUSTER).unwrap(), &dummies()).unwrap();
     let cluster = &matrix.clusters[0];
     let ended = |number: usize, title: &str, passed| Ended {
-        inputs: super::inputs(&cluster.steps[number - 1], cluster),
+        settings: Some(super::fingerprint::hash_settings(
+            &cluster.steps[number - 1],
+            cluster,
+        )),
         number,
         title: title.into(),
         passed,
@@ -313,7 +316,7 @@ fn what_is_in_force_is_undone_before_all_else_unless_all_is_destroyed() {
     record.broken = vec![crate::state::Broken {
         id: 1,
         step: "kill web1".into(),
-        what: crate::state::Damage::Off,
+        fault: crate::state::StoredFault::off(),
         groups: vec![vec!["web1-host".into()]],
         since: jiff::Timestamp::UNIX_EPOCH,
     }];

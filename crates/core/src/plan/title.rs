@@ -2,7 +2,7 @@
 
 use banquet_sdk::wording::commands;
 
-use crate::plan::tree::{Block, Step, StepNode};
+use crate::matrix::{Block, Step, StepNode};
 
 /// So many steps of a block without a name stand for it.
 pub(super) const SHOWN: usize = 4;
@@ -25,21 +25,20 @@ impl TitleUse {
 /// What a person calls a step: its name, else its text with what it does, as reports and `--resume`
 /// know it again.
 pub fn title(node: &StepNode) -> String {
-    match node {
-        StepNode::Block(block) if block.options.name.is_none() && block.part.is_none() => {
-            match &block.options.group {
-                Some(group) if has_different_details(block) => group.text.clone(),
-                Some(_) => describe_group(block, TitleUse::Display),
-                None => describe_block(block, title),
-            }
-        }
-        _ => released_title(node),
-    }
+    node.options().name.clone().unwrap_or_else(|| match node {
+        StepNode::Step(step) => described(step, TitleUse::Display),
+        StepNode::Block(block) => match (&block.part, &block.options.group) {
+            (Some(part), _) => part.title.clone(),
+            (None, Some(group)) if has_different_details(block) => group.text.clone(),
+            (None, Some(_)) => describe_group(block, TitleUse::Display),
+            (None, None) => describe_block(block, title),
+        },
+    })
 }
 
 /// In `wait db web`, each member may wait for another port.
 fn has_different_details(group: &Block) -> bool {
-    let mut details = group.shape.children.iter().filter_map(|node| match node {
+    let mut details = group.children.iter().filter_map(|node| match node {
         StepNode::Step(step) => Some(step.behavior().title_detail(step, TitleUse::Display)),
         StepNode::Block(_) => None,
     });
@@ -48,35 +47,11 @@ fn has_different_details(group: &Block) -> bool {
         .is_some_and(|first| details.any(|it| it != first))
 }
 
-/// The title that release e52765d stored for `--resume`. A group has the detail of its first member.
-pub(super) fn released_title(node: &StepNode) -> String {
-    node.options().name.clone().unwrap_or_else(|| match node {
-        StepNode::Step(step) => described(step, TitleUse::Display),
-        StepNode::Block(block) => match &block.part {
-            Some(part) => part.title.clone(),
-            None if block.options.group.is_some() => describe_group(block, TitleUse::Display),
-            None => describe_block(block, released_title),
-        },
-    })
-}
-
-/// The title that release 20f5c1f stored for `--resume`.
-pub(super) fn legacy_title(node: &StepNode) -> String {
-    match (node, &node.options().name) {
-        (StepNode::Step(step), Some(name)) if step.form().runs_tests => {
-            format!("{} ({name})", step.text)
-        }
-        (_, Some(name)) => name.clone(),
-        (StepNode::Step(step), None) => step.text.clone(),
-        (StepNode::Block(block), None) => describe_block(block, legacy_title),
-    }
-}
-
 /// A block by its kind and the titles of its first steps.
-fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
-    let mut word = block.shape.form.word.to_owned();
-    let steps = block.shape.main_steps();
-    if let Some(beside) = block.shape.background() {
+pub(super) fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
+    let mut word = block.form.word.to_owned();
+    let steps = block.main_steps();
+    if let Some(beside) = block.background() {
         word += &format!(" {}", Vec::from_iter(beside.iter().map(title)).join(", "));
     }
     let first: Vec<_> = steps.iter().take(SHOWN).map(title).collect();
@@ -93,14 +68,14 @@ pub fn case(node: &StepNode) -> String {
         StepNode::Block(block) if block.options.group.is_some() => {
             describe_group(block, TitleUse::Case)
         }
-        StepNode::Block(block) => block.shape.form.word.into(),
+        StepNode::Block(block) => block.form.word.into(),
     })
 }
 
 /// A step with several members, described like a single step.
-fn describe_group(block: &Block, purpose: TitleUse) -> String {
+pub(super) fn describe_group(block: &Block, purpose: TitleUse) -> String {
     let text = block.options.group.as_ref().map_or("", |group| &group.text);
-    match block.shape.children.first() {
+    match block.children.first() {
         Some(StepNode::Step(first)) => described(first, purpose).replacen(&first.text, text, 1),
         _ => text.to_owned(),
     }

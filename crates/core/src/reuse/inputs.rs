@@ -12,8 +12,9 @@ use serde_json::{Value, json};
 
 use super::files::{Digest, Files, LeftOut, matching};
 use super::stage::Stage;
-use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions, each};
-use crate::plan::{Item, Sought, Task, context, plugin_context, title};
+use crate::matrix::{Instance, Kind, Step, StepNode, each};
+use crate::plan::fingerprint::{describe_keys, describe_node};
+use crate::plan::{Item, Task, context, plugin_context};
 use crate::snapshots::Store;
 
 /// The inputs of one stage.
@@ -50,6 +51,13 @@ impl Inputs {
 }
 
 const IMAGE: &str = "the image of ";
+const STEP: &str = "the step";
+const START: &str = "`start` of ";
+
+/// Whether the input of this name is the text of steps, and not a file or a setting.
+pub(crate) fn is_step_text(name: &str) -> bool {
+    name == STEP || name.starts_with(START)
+}
 
 pub(super) fn differences<'a>(
     a: &'a BTreeMap<String, String>,
@@ -183,7 +191,7 @@ impl<'a> Reader<'a> {
     }
 
     fn node(&mut self, node: &StepNode) {
-        self.text("the step".into(), &described(node));
+        self.text(STEP.into(), &describe_node(node).to_string());
         for options in node.all_options() {
             if options.always {
                 self.refuse("it has `reuse: false`");
@@ -197,7 +205,7 @@ impl<'a> Reader<'a> {
         each(node, &mut |step| {
             self.found
                 .places
-                .entry("the step".into())
+                .entry(STEP.into())
                 .or_insert_with(|| place(step.origin.as_ref()));
             self.step(step);
         });
@@ -215,7 +223,7 @@ impl<'a> Reader<'a> {
                 "a `{word}` step without `reads` can depend on anything"
             ));
         }
-        if let Some(command) = (self.task.read_action)(step).behavior.command() {
+        if let Some(command) = step.behavior().command() {
             let directory = command
                 .cwd
                 .map_or_else(|| root.clone(), |cwd| root.join(cwd));
@@ -238,13 +246,9 @@ impl<'a> Reader<'a> {
                 self.hooks(&member, "setup");
             }
             if step.is_fault() {
-                self.text(
-                    format!("`start` of {suite}"),
-                    &format!(
-                        "{:?}",
-                        Vec::from_iter(member.service.start.iter().map(|it| &it.action))
-                    ),
-                );
+                let start = member.service.start.iter();
+                let commands: Value = start.map(|step| describe_keys(step)).collect();
+                self.text(format!("{START}{suite}"), &commands.to_string());
             }
         }
     }
@@ -261,7 +265,7 @@ impl<'a> Reader<'a> {
             Kind::Driver | Kind::Transport => return,
             Kind::Provisioner => registry.provisioner(&used.name).map(|it| it.inputs(&cx)),
             Kind::Verifier => registry.verifier(&used.name).map(|it| {
-                cx.tests_names = Sought::of(self.task, member, step).names;
+                cx.tests_names = self.task.sought(member, step).names;
                 look_up(&*it, &mut cx).and_then(|_| it.inputs(&cx))
             }),
         };
@@ -420,36 +424,6 @@ impl<'a> Reader<'a> {
 
     fn refuse(&mut self, why: impl std::fmt::Display) {
         self.found.refusal.get_or_insert_with(|| why.to_string());
-    }
-}
-
-/// All that is written of a step or block, without its line.
-fn described(node: &StepNode) -> String {
-    let plain = |it: &StepOptions| StepOptions {
-        limit: None,
-        checkpoint: false,
-        ..it.clone()
-    };
-    match node {
-        StepNode::Step(it) => format!(
-            "{:?}",
-            (
-                &it.text,
-                &it.action,
-                &it.groups,
-                &it.choices,
-                &it.overrides.values,
-                plain(&it.options)
-            )
-        ),
-        StepNode::Block(it) => {
-            let count = it.shape.hashed_count();
-            format!(
-                "{:?} [{}]",
-                (title(node), it.shape.kind(), count, plain(&it.options)),
-                String::from_iter(it.shape.children().map(described))
-            )
-        }
     }
 }
 

@@ -12,6 +12,7 @@ mod stage;
 pub use assessment::{Assessment, Start};
 pub(crate) use failed::FailedRun;
 pub use files::Files;
+pub(crate) use inputs::is_step_text;
 pub use inputs::{Inputs, Reader};
 pub use point::{Done, Marks, Passed, Point, Running};
 pub use stage::{Stage, stages};

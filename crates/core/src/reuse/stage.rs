@@ -53,11 +53,14 @@ pub fn stages(task: &Task) -> Vec<Stage> {
     for (index, item) in task.items.iter().enumerate() {
         let (title, node) = match item {
             Item::Step { number, node } => (format!("{number} {}", title(node)), node.clone()),
-            Item::All { action, members } if action.form().user_code().is_some() => {
-                let text = action.form().word;
+            Item::All { action, members } if action.form.user_code().is_some() => {
+                let text = action.form.word;
                 (
                     text.into(),
-                    StepNode::Step(Arc::new(Step::new(text, action.clone(), &members[0].suite))),
+                    StepNode::Step(Arc::new(Step {
+                        suite: Some(members[0].suite.clone()),
+                        ..Step::new(text, action.clone())
+                    })),
                 )
             }
             _ => {
@@ -73,7 +76,7 @@ pub fn stages(task: &Task) -> Vec<Stage> {
             is_checkpoint,
         });
     }
-    if let Some(index @ 1..) = converged(task, &stages) {
+    if let Some(index @ 1..) = converged(&stages) {
         stages[index].is_checkpoint = true;
     }
     stages
@@ -81,14 +84,14 @@ pub fn stages(task: &Task) -> Vec<Stage> {
 
 /// The stage before the first one that tests or breaks. Without one, the commands after the last
 /// converge are the test.
-fn converged(task: &Task, stages: &[Stage]) -> Option<usize> {
+fn converged(stages: &[Stage]) -> Option<usize> {
     let tests = |step: &Step| {
         let form = step.form();
         form.user_code() == Some(Kind::Verifier)
             || form.watches
             || matches!(form.effect, Effect::Breaks | Effect::Removes)
             || step.options.idempotent
-            || (task.read_action)(step).behavior.has_expectation()
+            || step.behavior().has_expectation()
     };
     let nodes: Vec<_> = stages.iter().filter_map(|it| it.node.as_ref()).collect();
     let first_test = nodes

@@ -12,7 +12,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::control::Control;
 use super::events::sink::Sink;
-use super::fault::entry::ReadFault;
 use crate::config::Config;
 use crate::matrix::{Matrix, TimeLimit};
 use crate::plan::{Command, Task};
@@ -146,7 +145,6 @@ pub(crate) struct Run<'a> {
     pub id: RunId,
     pub started: tokio::time::Instant,
     pub command: Command,
-    pub read_fault: ReadFault,
     pub kitchen: &'a Kitchen,
     /// Without it, tests cannot request steps.
     pub config: Option<&'a Config>,

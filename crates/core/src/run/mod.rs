@@ -1,4 +1,4 @@
-//! Plan to events. [`start`] gives a handle on a run; nothing here knows who reads its events.
+//! Plan to events. [`Session::start`](crate::Session::start) gives a handle on a run; nothing here knows who reads its events.
 //!
 //! The `dispatcher` starts an `executor` for each subject, which decides what is done next. What it
 //! works with is a `job`: the `members`, the `ledger` of their faults and the `connection` to each.
@@ -21,16 +21,15 @@ mod reuse;
 pub(crate) mod search_cache;
 mod services;
 
-pub use crate::compat::asker_main;
-pub use crate::compat::door::start;
 pub use crate::event::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
 };
+pub use crate::steps::checks::heartbeat::asker_main;
 pub use actions::hook_settings::check as check_hook;
 pub use control::{Approver, Control};
 pub use engine::dispatcher::RunHandle;
-pub(crate) use engine::dispatcher::{Plan, start_with_config};
+pub(crate) use engine::dispatcher::start_with_config;
 pub use events::summary::{StepSummary, SubjectSummary, Summary};
 pub use kitchen::{Kitchen, Options, Stop};
 pub(crate) use monitor::cause::mask_apparent_secrets;

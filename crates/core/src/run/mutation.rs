@@ -6,8 +6,7 @@ use std::time::Duration;
 use super::mutex::locked;
 use crate::event::Failure;
 use crate::matrix::{TimeLimit, WeakPass};
-use crate::plan::Mutation;
-use crate::plan::tree::Task;
+use crate::plan::{Mutation, Task};
 use crate::verdict::rules::mutation::{
     CheckResult, CheckResults, checks_that_never_failed, list_checks,
 };
@@ -21,7 +20,8 @@ pub struct CheckCoverage {
 }
 
 impl CheckCoverage {
-    pub(crate) fn from_task(task: &Task, duration: Duration) -> Self {
+    /// `duration` is that of the unchanged test.
+    pub fn new(task: &Task, duration: Duration) -> Self {
         Self {
             results: Arc::new(Mutex::new(list_checks(task))),
             step_limit: TimeLimit::new(
@@ -40,7 +40,8 @@ impl CheckCoverage {
         }
     }
 
-    pub(crate) fn list_warnings(&self, task: &Task) -> Vec<WeakPass> {
+    /// A warning for each check of `task` that has failed in none of the runs.
+    pub fn warnings(&self, task: &Task) -> Vec<WeakPass> {
         checks_that_never_failed(task, &locked(&self.results))
     }
 

@@ -24,9 +24,11 @@ impl Format {
     /// `INSTANCE.yml`. Its other keys belong to Test Kitchen and to plugins, so this one has a prefix.
     pub const STATE: Self = Self::new("banquet_format", 1);
     /// `clusters/CLUSTER.yml`.
-    pub const CLUSTER: Self = Self::new("format", 1);
+    pub const CLUSTER: Self = Self::new("format", 2);
+    /// `clusters/CLUSTER/held.json`.
+    pub const HELD_FAULTS: Self = Self::new("format", 1);
     /// `clusters/CLUSTER/resume.inputs`.
-    pub const RESUME_INPUTS: Self = Self::new("format", 1);
+    pub const RESUME_INPUTS: Self = Self::new("format", 2);
     /// `reuse/SUBJECT.json`, `reuse/SUBJECT.failed`, and `point.json` of a checkpoint.
     pub const REUSE: Self = Self::new("format", 1);
     /// `snapshot.json`, and the disks beside it.

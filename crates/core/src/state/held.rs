@@ -25,7 +25,7 @@ impl HeldFaults {
     pub fn read(kitchen: &Path, cluster: &str) -> Self {
         let text = read_if_there(&Self::path(kitchen, cluster)).ok().flatten();
         let held = text.and_then(|text| serde_json::from_str::<Self>(&text).ok());
-        held.filter(|it| it.format <= Format::CLUSTER.version)
+        held.filter(|it| it.format <= Format::HELD_FAULTS.version)
             .unwrap_or_default()
     }
 
@@ -36,7 +36,7 @@ impl HeldFaults {
             return remove_if_there(&path);
         }
         let held = Self {
-            format: Format::CLUSTER.version,
+            format: Format::HELD_FAULTS.version,
             faults: faults.iter().map(|it| (it.id, it.since)).collect(),
         };
         write_atomically(&path, serde_json::json!(held).to_string().as_bytes())

@@ -3,25 +3,26 @@
 //! Called by the plan and the run; calls nothing of the kitchen.
 
 mod error;
+mod fault;
 mod file;
 mod format;
 mod held;
-mod impact;
 mod lock;
 pub(crate) mod made_with;
 mod maker;
+mod migrate;
 mod project;
 mod record;
 
 pub use error::{Error, Holder, NewerFormat};
+pub use fault::{Impact, Site, StoredFault};
 pub use file::StateFile;
 pub use format::Format;
 pub(crate) use held::HeldFaults;
-pub(crate) use impact::{Impact, OFF, PAUSED};
 pub use lock::{Found, Lock};
 pub use maker::{Maker, is_state};
 pub use project::{Project, project_id, unique_id};
-pub use record::{Broken, ClusterRecord, Damage, Ended, Site};
+pub use record::{Broken, ClusterRecord, Ended};
 
 use std::collections::BTreeSet;
 use std::io::Write;

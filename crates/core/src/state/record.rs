@@ -6,6 +6,7 @@ use banquet_sdk_tools::files::if_exists;
 use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::fault::{Impact, Site, StoredFault};
 use super::file::yaml;
 use super::{Error, Format, append, read_if_there, remove_if_there, write_atomically};
 
@@ -46,82 +47,14 @@ pub struct Broken {
     pub id: u64,
     /// The step, as written.
     pub step: String,
-    pub what: Damage,
+    #[serde(alias = "what", deserialize_with = "super::migrate::read_fault")]
+    pub fault: StoredFault,
     /// The instances, in the groups that are cut from each other; one group for all else.
     pub groups: Vec<Vec<String>>,
     pub since: Timestamp,
 }
 
-/// What can be broken until it is mended.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Damage {
-    Off,
-    Frozen,
-    /// The groups are cut from each other.
-    Cut,
-    /// Late packets, times in microseconds.
-    Delay {
-        /// By so much.
-        by: u64,
-        /// More or less so much.
-        jitter: u64,
-    },
-    Drop {
-        /// So many of a hundred.
-        percent: f64,
-    },
-    Packets {
-        fault: crate::matrix::Packets,
-    },
-    /// A command has set it, and `undo` ends it within so many seconds, whatever the configuration says by then.
-    Command {
-        undo: String,
-        seconds: f64,
-        site: Site,
-    },
-    Disk {
-        fault: banquet_sdk::DiskFault,
-    },
-}
-
-/// Where a fault is that a command has set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Site {
-    /// In processes of the member that got a signal.
-    Processes,
-    /// In its memory or its processors.
-    Load,
-    /// On its disk, or in its clock.
-    System,
-    /// Wherever the user's command on the member has put it.
-    Member,
-    /// Wherever the user's command on the workstation has put it.
-    Workstation,
-}
-
-impl Damage {
-    /// None for faults of power and of links.
-    pub fn site(&self) -> Option<Site> {
-        match self {
-            Self::Command { site, .. } => Some(*site),
-            // Like a load, it ends when the machine is switched off.
-            Self::Disk { .. } => Some(Site::Load),
-            _ => None,
-        }
-    }
-}
-
 impl Broken {
-    /// For messages: the stored command that undoes it.
-    pub(crate) fn undo_command(&self) -> Option<&str> {
-        match &self.what {
-            Damage::Command { undo, .. } => Some(undo),
-            _ => None,
-        }
-    }
-
     /// The instances that it concerns.
     pub fn instances(&self) -> impl Iterator<Item = &String> {
         self.groups.iter().flatten()
@@ -145,7 +78,7 @@ impl Broken {
 
     /// Whether it stays in force when its members are destroyed.
     pub fn outlives_members(&self) -> bool {
-        self.what.site() == Some(Site::Workstation)
+        self.fault.impact == Impact::At(Site::Workstation)
     }
 
     /// The same after `instance` is destroyed; none where nothing is left of it.
@@ -172,9 +105,9 @@ pub struct Ended {
     /// Whether the run went on.
     pub passed: bool,
     /// Hash of what decided how it ended: its settings, and those of the plugins that it used.
-    /// Empty in the records of release 20f5c1f.
-    #[serde(default)]
-    pub inputs: String,
+    /// `None` in format 1, whose hash `inputs` cannot be computed any more.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<String>,
     /// Why it failed; none: it passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
@@ -337,7 +270,7 @@ mod tests {
         Broken {
             id: 1,
             step: "partition a | b c".into(),
-            what: Damage::Cut,
+            fault: StoredFault::new_untagged("reset", serde_json::Value::Null, Impact::Links),
             groups: vec![
                 vec!["a-host".into()],
                 vec!["b-host".into(), "c-host".into()],
@@ -352,7 +285,7 @@ mod tests {
         assert_eq!(two.groups, [["a-host"], ["c-host"]]);
         assert_eq!(two.without("a-host"), None);
         let off = Broken {
-            what: Damage::Off,
+            fault: StoredFault::off(),
             groups: vec![vec!["a-host".into()]],
             ..cut()
         };
@@ -381,7 +314,7 @@ mod tests {
         let (kitchen, path) = (kitchen.path(), ClusterRecord::path(kitchen.path(), "web"));
         ClusterRecord::default().write(kitchen, "web").unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
-        std::fs::write(&path, text.replace("format: 1", "format: 2")).unwrap();
+        std::fs::write(&path, text.replace("format: 2", "format: 3")).unwrap();
         assert!(
             ClusterRecord::read(kitchen, "web")
                 .unwrap_err()
@@ -405,7 +338,7 @@ mod tests {
             gossiped: true,
             seed: Some(6),
             steps: vec![Ended {
-                inputs: String::new(),
+                settings: None,
                 number: 2,
                 title: "verify web1: all".into(),
                 passed: false,
@@ -414,9 +347,11 @@ mod tests {
             broken: vec![
                 cut(),
                 Broken {
-                    what: Damage::Delay {
-                        by: 1500,
-                        jitter: 0,
+                    fault: StoredFault {
+                        kind: "fill".into(),
+                        keys: serde_json::json!({"path": "1.5", "free": u64::MAX, "on": "no", "none": null}),
+                        tag: "007".into(),
+                        impact: Impact::At(Site::System),
                     },
                     groups: vec![vec!["a-host".into()]],
                     ..cut()
@@ -427,7 +362,7 @@ mod tests {
         record.write(kitchen.path(), "web").unwrap();
         assert_eq!(ClusterRecord::read(kitchen.path(), "web").unwrap(), record);
         let next = Ended {
-            inputs: String::new(),
+            settings: None,
             number: 3,
             title: "say \"ja\": {ü} # \u{1}\t\u{2028}".into(),
             passed: true,

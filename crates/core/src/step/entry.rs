@@ -2,87 +2,104 @@
 
 use std::sync::Arc;
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::matrix::steps::declare::{Declare, DeclareBlock, Encoded, Parser};
+use crate::matrix::steps::declare::{Declare, DeclareBlock, Draft, Parser};
 use crate::matrix::steps::form::Form;
+use crate::matrix::steps::parsed::{Content, Parsed};
+use crate::matrix::values::fields::{Fields, Incomplete};
+use crate::matrix::{Action, Block, StepNode, StepOptions};
 use crate::run::api::traits::{Execute, ExecuteBlock, Fault};
 
-/// Converts a step to released types. `compat` implements it for all that derive serde's traits.
-pub(crate) trait EncodeStep: Sized {
-    fn encode(self) -> Encoded;
-
-    fn from_keys(_keys: &Value) -> Option<Self> {
-        None
-    }
-}
-
-/// Reads the keys of a block back. `compat` implements it for all that derive serde's traits.
-pub(crate) trait DecodeBlock: Sized {
-    fn from_keys(_keys: &Value) -> Option<Self> {
-        None
-    }
-}
-
 pub(crate) struct Entry {
-    pub form: Form,
+    pub form: &'static Form,
     pub parser: Parser,
-    pub decode_step: fn(&Value) -> Option<Arc<dyn Execute>>,
-    pub decode_block: fn(&Value) -> Option<Arc<dyn ExecuteBlock>>,
-    pub decode_fault: fn(&Value) -> Option<Box<dyn Fault>>,
+    pub fault: Option<FaultReaders>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct FaultReaders {
+    /// Reads the fault without the key `for` of its step.
+    pub from_file: fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<Box<dyn Fault>, Incomplete>,
+    pub from_record: fn(&Value) -> Option<Box<dyn Fault>>,
 }
 
 impl Entry {
-    pub const fn step<T: Declare + Execute + EncodeStep + 'static>() -> Self {
+    pub const fn step<T: Declare + Execute>() -> Self {
         Self {
-            decode_step: |keys| Some(Arc::new(T::from_keys(keys)?)),
-            ..Self::new(
-                T::FORM,
-                Parser::Step(|fields, draft| Ok(T::read(fields, draft)?.encode())),
-            )
+            form: &T::FORM,
+            parser: Parser::Step(|fields, draft| T::read(fields, draft).map(Action::new)),
+            fault: None,
         }
     }
 
-    pub const fn fault<T: Declare<V> + Fault, V: Into<Box<dyn Fault>>>() -> Self {
-        let parser = Parser::Fault(|fields, draft| Ok(T::read(fields, draft)?.into().to_planned()));
+    pub const fn block<T: DeclareBlock + ExecuteBlock>() -> Self {
         Self {
-            decode_fault: |keys| Some(Box::new(T::from_keys(keys)?)),
-            ..Self::new(T::FORM, parser)
-        }
-    }
-
-    pub const fn block<T: DeclareBlock + ExecuteBlock + DecodeBlock + 'static>() -> Self {
-        Self {
-            decode_block: |keys| Some(Arc::new(T::from_keys(keys)?)),
-            ..Self::new(T::FORM, Parser::Block(T::read))
-        }
-    }
-
-    const fn new(form: Form, parser: Parser) -> Self {
-        Self {
-            form,
-            parser,
-            decode_step: |_| None,
-            decode_block: |_| None,
-            decode_fault: |_| None,
+            form: &T::FORM,
+            parser: Parser::Block(T::read),
+            fault: None,
         }
     }
 }
 
-/// Lists the steps of a folder in `ENTRIES`. Each line is `step`, `fault` or `block`, followed by
-/// `MODULE::TYPE;`.
+pub(crate) fn read_stored<T: Fault + DeserializeOwned>(keys: &Value) -> Option<Box<dyn Fault>> {
+    Some(Box::new(T::deserialize(keys).ok()?))
+}
+
+impl Action {
+    pub(crate) fn new<T: Declare + Execute>(step: T) -> Self {
+        Self {
+            form: &T::FORM,
+            behavior: Arc::new(step),
+        }
+    }
+}
+
+impl Block {
+    /// A block without options.
+    pub(crate) fn new<T: DeclareBlock + ExecuteBlock>(block: T, children: Vec<StepNode>) -> Self {
+        Self {
+            form: &T::FORM,
+            behavior: Arc::new(block),
+            children,
+            options: StepOptions::default(),
+            part: None,
+            origin: None,
+        }
+    }
+}
+
+impl Content {
+    /// For a block whose value is the same in every cluster.
+    pub(crate) fn of_block<T>(block: T, children: Vec<Parsed>) -> Self
+    where
+        T: DeclareBlock + ExecuteBlock + Clone,
+    {
+        Self::new(children, move |content, cast| {
+            Block::new(block.clone(), Parsed::resolve_all(&content.children, cast))
+        })
+    }
+}
+
+/// Lists the steps of a folder in `ENTRIES`, in the order of the manual. Each line is `step`, `fault` or
+/// `block`, followed by `MODULE::TYPE;`. A fault is stored under the word of its form.
 macro_rules! steps {
     ($($(#[$attribute:meta])* $kind:ident $module:ident::$type:ident;)*) => {
-        pub(crate) const ENTRIES: &[$crate::step::entry::Entry] = &[$($(#[$attribute])* {
-            use $crate::step::entry::Entry;
-            use $crate::step::{Form, key_names};
-            const ENTRY: Entry = steps!(@$kind $module::$type);
-            const NAMES: [&str; ENTRY.form.declared_keys.len()] = key_names(ENTRY.form.declared_keys);
-            Entry { form: Form { keys: &NAMES, ..ENTRY.form }, ..ENTRY }
-        }),*];
+        pub(crate) const ENTRIES: &[$crate::step::entry::Entry] =
+            &[$($(#[$attribute])* steps!(@$kind $module::$type)),*];
+        $($(#[$attribute])* steps!(@name $kind $module::$type);)*
     };
-    (@fault $type:ty) => { Entry::fault::<$type, _>() };
-    (@$kind:ident $type:ty) => { Entry::$kind::<$type>() };
+    (@name fault $type:ty) => {
+        impl $crate::step::StoredKind for $type {
+            fn kind(&self) -> &'static str {
+                <Self as $crate::step::Declare<_>>::FORM.word
+            }
+        }
+    };
+    (@name $kind:ident $type:ty) => {};
+    (@fault $type:ty) => { $crate::step::entry::Entry::fault::<$type, _>() };
+    (@$kind:ident $type:ty) => { $crate::step::entry::Entry::$kind::<$type>() };
 }
 
 pub(crate) use steps;

@@ -200,7 +200,7 @@ impl Runner<'_> {
         };
         let run = Some(coverage.begin_run(&mutation));
         let (result, message, cause) = match mutation.apply(task, self.session.registry()) {
-            Err(reason) => (Finding::Skipped, reason, None),
+            Err(reason) => (Finding::Skipped, reason.to_string(), None),
             Ok(changed) => match self.run(changed.with_name_suffix(suffix), run).await {
                 Outcome::Failed(failure)
                     if !is_weak_pass(&failure)

@@ -2,8 +2,9 @@
 
 use std::io::{self, Write};
 
+use banquet_core::Suspect;
 use banquet_core::inspect::obstacle_problems;
-use banquet_core::plan::{Command, DestroyPolicy, Plan, Suspect, fewest};
+use banquet_core::plan::{Command, DestroyPolicy, Plan, fewest};
 use banquet_core::run::{Options, Outcome};
 
 use crate::cli::approval;

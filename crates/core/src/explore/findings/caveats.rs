@@ -6,7 +6,7 @@ use crate::explore::lab::copy::Observation;
 use crate::explore::results::{Finding, ServiceMap, Severity};
 use crate::explore::rules::FAILS_OVER;
 use crate::explore::stack::Stack;
-use crate::matrix::{Action, each};
+use crate::matrix::each;
 
 impl Finding {
     /// Each caveat gets a line of the hint.
@@ -60,7 +60,7 @@ fn find_unrepeated_steps<'a>(
     for node in &stack.cluster.steps[..stack.template.inherited] {
         each(node, &mut |step| {
             let name = format!("`{}`", step.text);
-            if matches!(step.action, Action::Exec { .. })
+            if step.form().word == "exec"
                 && replaced.iter().any(|suite| step.is_on(suite))
                 && !steps.contains(&name)
             {

@@ -8,7 +8,8 @@ use banquet_sdk::{Origin, Section};
 use super::by_suite::{BySuite, Found};
 use super::instance::Instance;
 use super::omissions::Omission;
-use super::step::{Step, StepNode, TimeLimit};
+use super::step::{Step, StepNode};
+use super::time_limit::TimeLimit;
 use super::weak_pass::{ACCEPT_KEY, WarningCode};
 use crate::config::Problem;
 use crate::matrix::keeping::Keeping;
@@ -41,7 +42,7 @@ impl Cluster {
         rest.iter().try_fold(
             self.steps.get(first.checked_sub(1)?)?,
             |node, number| match node {
-                StepNode::Block(block) => block.shape.children().nth(number.checked_sub(1)?),
+                StepNode::Block(block) => block.children.get(number.checked_sub(1)?),
                 StepNode::Step(_) => None,
             },
         )

@@ -24,9 +24,9 @@ pub struct PluginUse {
 #[derive(Clone, Debug, Default)]
 pub struct Service {
     /// The commands after each power-on but the first.
-    pub start: Vec<Step>,
+    pub start: Vec<Arc<Step>>,
     /// The `wait` that says when the member is in service.
-    pub ready: Option<Step>,
+    pub ready: Option<Arc<Step>>,
     /// The keys of `ready`, for a step `wait` without a condition.
     pub(in crate::matrix) ready_keys: Map,
     /// The pattern for `process: true` of a fault.

@@ -1,17 +1,17 @@
-//! The data of a matrix: instances, clusters and steps, in their released types.
+//! The data of a matrix: instances, clusters and steps.
 
 pub(super) mod action;
 pub(super) mod by_suite;
+pub(super) mod choice;
 pub(super) mod cluster;
-pub(super) mod fault;
-pub(super) mod heartbeat;
 pub(super) mod instance;
 pub(super) mod kind;
 pub(super) mod omissions;
+pub(super) mod options;
+pub(super) mod own_fault;
 mod release;
 pub(super) mod settings;
 pub(super) mod step;
 pub(super) mod time_limit;
 pub(super) mod weak_pass;
 pub(super) mod window;
-pub(super) mod workload;

@@ -11,8 +11,7 @@ pub const ACCEPT_KEY: &str = "accept_warnings";
 macro_rules! warning_codes {
     ($($variant:ident $name:literal,)*) => {
         /// The kind of a weak pass. The names are stable; docs/guides/gate-warnings.md explains each.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-        #[non_exhaustive]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize)]
         pub enum WarningCode {
             $($variant,)*
         }

@@ -6,13 +6,16 @@ use std::str::FromStr;
 use jiff::Timestamp;
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
+use serde::Serialize;
 
 /// Such as `22:00-06:00, 12:00-13:00 Europe/Berlin`. The default zone is that of the workstation.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Window {
     text: String,
     /// Each includes its first time and excludes its second. It may cross midnight.
+    #[serde(skip)]
     spans: Vec<(Time, Time)>,
+    #[serde(skip)]
     zone: Option<TimeZone>,
 }
 

@@ -73,7 +73,7 @@ fn name_step(node: &StepNode) -> String {
     match node {
         StepNode::Step(step) => step.text.clone(),
         StepNode::Block(block) => {
-            let first = block.shape.children().next();
+            let first = block.children.first();
             first.map(name_step).unwrap_or_default()
         }
     }

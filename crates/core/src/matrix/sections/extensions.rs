@@ -3,6 +3,7 @@
 
 use crate::config::{self, Config, Entry, Map, Node};
 use crate::matrix::Kind;
+use crate::matrix::steps::form::Form;
 
 const CLUSTERS: [&str; 2] = ["multisuites", "supersuites"];
 const TOP_LEVEL: [&str; 5] = ["faults", "report", "reuse", "secrets", "snapshots"];
@@ -128,9 +129,8 @@ impl ProjectFile<'_> {
         let mut hooks = section(level, "lifecycle").into_iter().flatten();
         let is_new_hook = |(hook, entry): (&String, &Entry)| {
             let action = hook.split_once('_').map_or("", |(_, action)| action);
-            let mut known = crate::matrix::actions::ACTIONS.iter();
             !TEST_KITCHEN_ACTIONS.contains(&action)
-                && known.any(|it| it.word == action)
+                && Form::named(action).is_some()
                 && self.contains(entry)
         };
         hooks.any(is_new_hook)

@@ -1,10 +1,11 @@
 //! The settings that a step changes for its own action, and what is wrong with them.
 
+use std::borrow::Cow;
+
 use banquet_sdk::Section;
 use indexmap::IndexSet;
 use serde_json::Value as Json;
 
-use crate::compat::CARRIER;
 use crate::config::misplaced::find_inner_hint;
 use crate::config::{Entry, Map, Node, Problem, Sources, escaped, find_synonym, nearest};
 use crate::matrix::model::step::Step;
@@ -33,14 +34,19 @@ fn config_of(key: &str) -> Option<Kind> {
 }
 
 impl Instance {
+    /// Like [`Self::for_step`], but it copies the instance only if there is a step that changes it.
+    pub(crate) fn seen_by(&self, step: Option<&Step>) -> Cow<'_, Self> {
+        step.filter(|step| !step.overrides.values.is_empty())
+            .map_or(Cow::Borrowed(self), |step| Cow::Owned(self.for_step(step)))
+    }
+
     /// The instance as `step` sees it: the step's settings are put over those of the plugins that
     /// its action uses. A step that names another plugin brings all of its settings itself.
     #[must_use]
     pub fn for_step(&self, step: &Step) -> Self {
         let mut instance = self.clone();
-        let (kinds, settings) = (step.form().plugins, step.plugin_settings());
-        for (at, kind) in kinds.iter().enumerate() {
-            let over = overrides_of(*kind, at == 0, &settings);
+        for (at, kind) in step.form().plugins.iter().enumerate() {
+            let over = overrides_of(*kind, at == 0, &step.overrides);
             if over.values.is_empty() {
                 continue;
             }
@@ -145,10 +151,6 @@ impl Keyed<'_> {
         let mut found = Vec::new();
         for (key, entry) in self.settings {
             match config_of(key) {
-                None if key == CARRIER => found.push(self.at(
-                    Problem::error(format!("the key `{key}` is reserved")),
-                    entry,
-                )),
                 // An option that was not read, since another is wrong.
                 None if self.own().any(|own| own == key) => {}
                 None => found.extend(self.key(key, entry)),
@@ -214,7 +216,12 @@ impl Keyed<'_> {
 
     /// The keys that the action has whatever the plugins are.
     fn own(&self) -> impl Iterator<Item = &str> {
-        let own = self.form.keys.iter().chain(self.further).copied();
+        let own = self
+            .form
+            .declared_keys
+            .iter()
+            .map(|key| key.name)
+            .chain(self.further.iter().copied());
         own.chain(OPTIONS)
             .chain(crate::matrix::steps::VERDICT_OPTIONS)
     }

@@ -6,8 +6,9 @@ use super::group::{Group, into_block};
 use super::names::{Selector, is_pattern, meant, plain, share};
 use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
-use crate::matrix::model::fault::Choice;
-use crate::matrix::model::step::{Step, StepGroup, StepNode};
+use crate::matrix::model::choice::Choice;
+use crate::matrix::model::options::StepGroup;
+use crate::matrix::model::step::{Step, StepNode};
 
 /// Who takes part in a cluster, and what is wrong with whom steps mean.
 pub struct Cast<'a> {
@@ -144,7 +145,7 @@ impl Cast<'_> {
             Some((Selector::Busiest, of)) => {
                 let suites = self.meant(of, span);
                 candidates.extend(suites.clone());
-                return Choice::busiest_of(&suites);
+                return Choice::Busiest(suites);
             }
             None => {}
         }

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::Value;
-
 use super::Reader;
 use super::form::Form;
 use super::parsed::{MemberCheck, Parsed};
 use crate::config::{Map, Node};
-use crate::matrix::model::fault::{Fault, OwnFault};
-use crate::matrix::model::step::{Action, StepOptions};
+use crate::matrix::model::options::StepOptions;
+use crate::matrix::model::own_fault::OwnFault;
+use crate::matrix::model::step::Action;
 use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 
 /// A step that a file can have. `Output` differs from `Self` if keys choose among several faults.
@@ -56,20 +55,12 @@ impl Draft<'_> {
     }
 }
 
-/// A step in the form in which a plan holds it.
-pub(crate) struct Encoded {
-    pub action: Action,
-    /// The keys that the released `action` has no place for.
-    pub keys: Option<Value>,
-}
-
 type Read<T> = fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<T, Incomplete>;
 
 /// The `read` of a step, without its type.
 #[derive(Clone, Copy)]
 pub(crate) enum Parser {
-    Step(Read<Encoded>),
-    Fault(Read<Fault>),
+    Step(Read<Action>),
     Block(fn(&mut Reader<'_>, &Map, &Node) -> Option<Parsed>),
 }
 
@@ -78,10 +69,10 @@ impl Form {
         &self,
         fields: &mut Fields<'_, '_>,
         draft: &mut Draft<'_>,
-    ) -> Result<Encoded, Incomplete> {
+    ) -> Result<Action, Incomplete> {
         match self.parser() {
             Some(Parser::Step(read)) => {
-                let encoded = read(fields, draft)?;
+                let action = read(fields, draft)?;
                 let Draft { word, operand, .. } = *draft;
                 if self.usage == word && !operand.is_empty() {
                     return Err(incomplete(
@@ -89,23 +80,12 @@ impl Form {
                         format!("remove `{operand}`"),
                     ));
                 }
-                Ok(encoded)
-            }
-            Some(Parser::Fault(read)) => {
-                let fault = read(fields, draft)?;
-                let lasts = fault.lasts().then(|| fields.span("for")).flatten();
-                Ok(fault.into_action(lasts).into())
+                Ok(action)
             }
             Some(Parser::Block(_)) | None => Err(incomplete(
                 format!("`{}` is not a single step", self.word),
                 "see `kitchen help steps`",
             )),
         }
-    }
-}
-
-impl From<Action> for Encoded {
-    fn from(action: Action) -> Self {
-        Self { action, keys: None }
     }
 }

@@ -8,7 +8,7 @@ use super::Reader;
 use super::form::Form;
 use crate::config::file_keys::{MULTISUITE, TOP};
 use crate::config::{Config, Map, Node, Problem, Problems};
-use crate::matrix::model::fault::OwnFault;
+use crate::matrix::model::own_fault::OwnFault;
 use crate::matrix::values::fields::Fields;
 
 /// Reads each entry of the map `key`, which must be a map with at least the keys `shape`.
@@ -43,8 +43,7 @@ impl Reader<'_> {
     pub fn own_faults(config: &Config, problems: &mut Problems) -> BTreeMap<String, Arc<OwnFault>> {
         let written = config.tree.get("faults").and_then(|it| it.node.as_map());
         for (name, entry) in written.into_iter().flatten() {
-            let is_taken = Form::named(name).is_some_and(|it| !it.yields_to_own_fault());
-            if is_taken || name.contains(char::is_whitespace) {
+            if Form::is_reserved(name) || name.contains(char::is_whitespace) {
                 problems.push(
                     Problem::error(format!("a fault cannot have the name `{name}`"))
                         .at(&config.sources, entry.key, "here")

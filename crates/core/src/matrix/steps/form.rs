@@ -12,8 +12,6 @@ pub struct Form {
     pub usage: &'static str,
     /// What it does.
     pub meaning: &'static str,
-    /// Its own keys, beside the options of every step.
-    pub keys: &'static [&'static str],
     /// A list of steps that shows it.
     pub example: &'static str,
     /// A key without which it is no step, with a value to begin with.
@@ -30,7 +28,7 @@ pub struct Form {
     pub done: Option<&'static str>,
     /// The class by which the HTML report colours it.
     pub group: &'static str,
-    /// Its own keys. The table of actions fills `keys` with their names.
+    /// Its own keys, beside the options of every step.
     pub(crate) declared_keys: &'static [Key],
     /// For a block: the key that makes a map this block, then the keys that belong beside it.
     pub(crate) block_keys: &'static [Key],
@@ -147,7 +145,6 @@ impl Form {
             word,
             usage,
             meaning: "",
-            keys: &[],
             example: "",
             needs: None,
             plugins: &[],
@@ -210,6 +207,15 @@ impl Form {
             group: "exec",
             ..Self::new(usage)
         }
+    }
+
+    /// The names of its own keys.
+    pub fn keys(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.declared_keys.iter().map(|key| key.name)
+    }
+
+    pub(crate) fn has_key(&self, name: &str) -> bool {
+        self.keys().any(|key| key == name)
     }
 
     /// Whether it is written as a line, `ACTION SUITE`.

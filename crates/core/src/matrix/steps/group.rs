@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use crate::config::{Problem, Span};
-use crate::matrix::model::step::{Block, Shape, Step, StepGroup, StepNode, StepOptions};
+use crate::matrix::model::options::{StepGroup, StepOptions};
+use crate::matrix::model::step::{Block, Step, StepNode};
 
 /// The step, read for every suite that it can mean. Each cluster takes those of its members.
 pub(super) struct Group {
@@ -59,12 +60,11 @@ pub(super) fn into_block(
         }
         StepNode::Step(Arc::new(step))
     });
-    let shape = Shape::Concurrent(children.collect());
+    let block = Block::concurrent(children.collect());
     Some(StepNode::Block(Arc::new(Block {
         options,
-        shape,
-        part: None,
         origin: first.origin.clone(),
+        ..block
     })))
 }
 

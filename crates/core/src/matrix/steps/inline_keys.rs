@@ -47,9 +47,8 @@ fn read_keys(form: &Form, words: &[&str]) -> Option<Vec<(&'static str, String)>>
     let mut keys: Vec<(&str, String)> = Vec::new();
     for word in words {
         let (name, value) = word.split_once(['=', ':']).unwrap_or((word, ""));
-        let mut known = form.keys.iter().chain(&OPTIONS);
-        let key =
-            known.find(|it| **it == name.trim_start_matches("--") && !value.starts_with("//"));
+        let mut known = form.keys().chain(OPTIONS);
+        let key = known.find(|it| *it == name.trim_start_matches("--") && !value.starts_with("//"));
         match (key, keys.last_mut()) {
             (_, Some(("command", text))) | (None, Some((_, text))) => {
                 *text = format!("{text} {word}").trim().into();
@@ -74,7 +73,7 @@ fn implied_key(form: &Form, value: &str) -> Option<&'static str> {
     } else {
         &[]
     };
-    candidates.iter().copied().find(|it| form.keys.contains(it))
+    candidates.iter().copied().find(|it| form.has_key(it))
 }
 
 pub(super) fn scalar(text: &str) -> String {

@@ -25,8 +25,8 @@ use super::Instance;
 use super::names::{Filter, find_overruled_exclusion, strangers};
 use super::plugins::Plugins;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span};
-use crate::matrix::model::fault::OwnFault;
-use crate::matrix::model::step::TimeLimit;
+use crate::matrix::model::own_fault::OwnFault;
+use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::values::fields::Incomplete;
 use form::Form;
 

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::super::Instance;
-use crate::matrix::model::fault::Share;
+use crate::matrix::model::choice::Share;
 
 /// The suites of `members` that `name` means: the one of that name, else those that match it as a
 /// pattern (`*` any letters, `?` one), else those with that role.

@@ -1,8 +1,7 @@
 //! What every step and block may have.
 
 use crate::config::key::{Key, key, key_names, keys};
-use crate::matrix::model::step::FailureReason;
-use crate::matrix::model::step::{Repeat, StepOptions};
+use crate::matrix::model::options::{FailureReason, Repeat, StepOptions};
 use crate::matrix::values::acceptance::read_accepted_codes;
 use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 

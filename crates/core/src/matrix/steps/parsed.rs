@@ -9,7 +9,8 @@ use super::group::Group;
 use super::names::{meant, share};
 use crate::config::Span;
 use crate::matrix::model::cluster::Cluster;
-use crate::matrix::model::step::{Block, Shape, Step, StepNode, StepOptions};
+use crate::matrix::model::options::StepOptions;
+use crate::matrix::model::step::{Block, Step, StepNode};
 use banquet_sdk::Origin;
 
 /// A step or block, and on which platforms it counts.
@@ -35,7 +36,7 @@ pub(super) enum Body {
 /// Returns the problems of a step that acts on this number of members.
 pub(crate) type MemberCheck = Box<dyn Fn(usize) -> Vec<String>>;
 
-type Assemble = Box<dyn Fn(&Content, &mut Cast<'_>) -> Shape>;
+type Assemble = Box<dyn Fn(&Content, &mut Cast<'_>) -> Block>;
 
 /// The steps of a block, before a cluster has taken its part of them.
 pub(crate) struct Content {
@@ -50,7 +51,7 @@ pub(crate) struct Content {
 impl Content {
     pub fn new(
         children: Vec<Parsed>,
-        assemble: impl Fn(&Self, &mut Cast<'_>) -> Shape + 'static,
+        assemble: impl Fn(&Self, &mut Cast<'_>) -> Block + 'static,
     ) -> Self {
         Self {
             children,
@@ -105,13 +106,12 @@ impl Parsed {
                 content,
             } => (options, origin, content),
         };
-        let shape = (content.assemble)(content, cast);
-        shape.children().next()?;
+        let block = (content.assemble)(content, cast);
+        block.children.first()?;
         Some(StepNode::Block(Arc::new(Block {
             options: StepOptions::clone(options),
-            shape,
-            part: None,
             origin: origin.clone(),
+            ..block
         })))
     }
 

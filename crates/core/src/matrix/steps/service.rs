@@ -1,15 +1,18 @@
 //! `start`, `ready`, `process` and `collect` of a suite.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::declare::{Draft, Encoded};
+use super::declare::Draft;
+use super::form::Form;
 use super::options::OPTION_KEYS;
 use crate::config::count::BASE_NAME;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
 use crate::matrix::model::instance::Service;
-use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
-use crate::matrix::phases;
+use crate::matrix::model::options::StepOptions;
+use crate::matrix::model::step::{Action, Step};
+use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::values::fields::Fields;
 
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -20,19 +23,21 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
     let Some(map) = node.as_map() else {
         return service;
     };
-    let step = |key: &str, encoded: Encoded, limit| Step {
-        options: StepOptions {
-            limit: Some(limit),
-            ..StepOptions::default()
-        },
-        origin: node.get(key).and_then(|it| sources.origin(it.span)),
-        suite: Some(suite.into()),
-        ..encoded.into_step(format!("`{key}` of {suite}"), Default::default())
+    let step = |key: &str, action: Action, limit| {
+        Arc::new(Step {
+            options: StepOptions {
+                limit: Some(limit),
+                ..StepOptions::default()
+            },
+            origin: node.get(key).and_then(|it| sources.origin(it.span)),
+            suite: Some(suite.into()),
+            ..Step::new(format!("`{key}` of {suite}"), action)
+        })
     };
     let mut fields = Fields::new(map, SUITE, sources, problems);
     let mut limit = TimeLimit::new(READY_WITHIN, "the default of `timeout` in `ready`");
     if let Some((written, mut inner)) = node.get("ready").zip(fields.inner("ready")) {
-        let form = phases::ready_form();
+        let form = Form::of_ready();
         inner.declare(form.declared_keys);
         inner.declare(OPTION_KEYS);
         limit = inner.limit("timeout").unwrap_or(limit);
@@ -45,7 +50,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         service.ready_keys = written.as_map().cloned().unwrap_or_default();
     }
     for command in fields.texts("start").unwrap_or_default() {
-        let action = phases::start_command(command).into();
+        let action = Action::exec(command);
         service.start.push(step("start", action, limit.clone()));
     }
     service.base_suite = node.get(BASE_NAME).and_then(Node::as_str).map(String::from);

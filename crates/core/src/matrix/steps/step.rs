@@ -12,7 +12,9 @@ use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
 use super::{Reader, inline_keys};
 use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
-use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
+use crate::matrix::model::options::StepOptions;
+use crate::matrix::model::step::Step;
+use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::sections::overrides::Keyed;
 use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 
@@ -122,8 +124,8 @@ impl Reader<'_> {
                 own_faults: Some(self.faults),
                 ..Draft::default()
             };
-            let encoded = form.read_step(&mut fields, &mut draft)?;
-            Ok((draft.options, encoded))
+            let action = form.read_step(&mut fields, &mut draft)?;
+            Ok((draft.options, action))
         });
         let settings = fields.rest();
         let acts_on = self.acted_on(suite.as_deref());
@@ -141,7 +143,7 @@ impl Reader<'_> {
             self.problems.push(problem);
         }
         self.problems.list.extend(warnings);
-        let (options, encoded) = self.complete(read, before, span)?;
+        let (options, action) = self.complete(read, before, span)?;
         self.changes_members |= form.changes_members();
         let step = Step {
             suite,
@@ -152,7 +154,8 @@ impl Reader<'_> {
             },
             rolling: self.rolling,
             origin: self.sources.origin(span),
-            ..encoded.into_step(text.into(), section(&settings, self.sources))
+            overrides: Arc::new(section(&settings, self.sources)),
+            ..Step::new(text, action)
         };
         Some(Parsed {
             filter,
@@ -201,12 +204,12 @@ impl Reader<'_> {
                 )
             })?;
             inner.declare(form.block_keys);
-            let encoded = form.read_step(&mut inner, &mut draft)?;
+            let action = form.read_step(&mut inner, &mut draft)?;
             inner.finish(&format!("`{word}`"));
-            Ok(encoded)
+            Ok(action)
         });
         fields.finish("a step");
-        let encoded = self.complete(read, before, span)?;
+        let action = self.complete(read, before, span)?;
         if let Some(from) = &draft.from {
             self.suite(&format!("{word} from"), from, span)?;
         }
@@ -224,7 +227,7 @@ impl Reader<'_> {
             groups: Vec::from_iter(members),
             options: draft.options,
             origin: self.sources.origin(span),
-            ..encoded.into_step(text, Default::default())
+            ..Step::new(text, action)
         };
         Some(Parsed {
             filter: filter(node, self.sources, self.problems)?,

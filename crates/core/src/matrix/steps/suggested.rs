@@ -138,7 +138,7 @@ fn suggested(key: &str, value: Option<&str>) -> Option<String> {
     let Some(needs) = form.needs else {
         return Some(format!("- {step}"));
     };
-    let more = if form.keys.contains(&"command") && !command.is_empty() {
+    let more = if form.has_key("command") && !command.is_empty() {
         format!("command: {}", quoted(command))
     } else {
         needs.to_owned()

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::fault::DescribeFault;
 use super::requirements::Requirements;
-use crate::matrix::{Instance, WeakPass};
+use crate::matrix::{Instance, Step, WeakPass};
+use crate::plan::Task;
 use crate::plan::title::TitleUse;
-use crate::plan::tree::{Step, Task};
 use crate::state::Impact;
 
 pub(crate) trait Describe: Send + Sync {

@@ -6,13 +6,13 @@ use banquet_sdk_tools::settings::missing;
 
 use super::abilities::Abilities;
 use super::fault::DescribeFault;
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Instance, Kind, Step};
+use crate::plan::Task;
 use crate::plan::checks::maker::{Maker, missing_path};
 use crate::plan::context::plugin_context;
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
 use crate::plan::task::Subject;
-use crate::plan::tree::{Step, Task};
 use crate::registry::Registry;
 
 pub(crate) struct Requirements<'a> {
@@ -35,7 +35,7 @@ impl<'a> Requirements<'a> {
         matches!(self.task.subject, Subject::Cluster(_))
     }
 
-    pub fn cluster(&self) -> Option<&'a crate::plan::tree::Cluster> {
+    pub fn cluster(&self) -> Option<&'a crate::matrix::Cluster> {
         self.task.cluster.as_deref()
     }
 

@@ -1,8 +1,9 @@
 //! Steps `approve` that could not stop anything, and those that a command leaves out.
 
+use crate::matrix::{Step, StepNode};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::request::Command;
-use crate::plan::tree::{Item, Step, StepNode, Task};
+use crate::plan::{Item, Task};
 
 pub(in crate::plan) fn check(task: &mut Task, command: Command, found: &mut Vec<Obstacle>) {
     for item in &task.items {
@@ -29,8 +30,8 @@ fn refuse_ineffective(node: &StepNode, reason: Option<&str>, found: &mut Vec<Obs
         }
         (StepNode::Step(_), _) => {}
         (StepNode::Block(block), _) => {
-            let beside = block.shape.background().map_or(0, <[_]>::len);
-            for (index, child) in block.shape.children.iter().enumerate() {
+            let beside = block.background().map_or(0, <[_]>::len);
+            for (index, child) in block.children.iter().enumerate() {
                 let cut_off = (index < beside).then_some("`during` would end it without an answer");
                 refuse_ineffective(child, reason.or(cut_off), found);
             }
@@ -53,7 +54,7 @@ fn left_out(task: &Task) -> Option<String> {
             // One member by itself has actions in place of steps.
             Item::All { action, members } if action.form.provisions || action.form.runs_tests => {
                 let does = |step: &Step| {
-                    step.action.kind == action.kind
+                    step.form().word == action.form.word
                         && members.iter().any(|member| step.is_on(&member.suite))
                 };
                 steps[*index..].iter().any(|it| it.has(&does))

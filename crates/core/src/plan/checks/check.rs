@@ -10,17 +10,16 @@ use super::living::absent;
 use super::maker::Maker;
 use super::uncertain::ignoring_expressions;
 use super::workstation::report_missing_tool;
-use crate::matrix::{Instance, Kind, PluginUse};
+use crate::matrix::{Action, Instance, Kind, PluginUse, Step, StepNode, each};
 use crate::plan::api::abilities::Abilities;
 use crate::plan::api::requirements::Requirements;
 use crate::plan::commands::cluster::late;
-use crate::plan::context;
 use crate::plan::lookup::wrong_tests_dir;
 use crate::plan::obstacle::{Obstacle, no_machine};
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
 use crate::plan::task::Subject;
-use crate::plan::tree::{Action, Item, Step, StepNode, Task, each};
+use crate::plan::{Item, Task, context};
 
 /// What is looked at.
 struct At<'a> {
@@ -95,17 +94,13 @@ impl Planner<'_> {
         self.hosts(task, &mut found);
         super::approvals::check(task, command, &mut found);
         found.dedup();
-        let message = task
-            .released
-            .doubts
-            .iter()
-            .map(|doubt| doubt.message.clone());
-        task.released.warnings.extend(message);
+        let message = task.doubts.iter().map(|doubt| doubt.message.clone());
+        task.warnings.extend(message);
         // For `test` and `verify` it is a weak pass.
         if task.cluster.is_some()
             && !matches!(command, Command::Destroy | Command::Test | Command::Verify)
         {
-            task.released.warnings.extend(task.missing_driver());
+            task.warnings.extend(task.missing_driver());
         }
         task.obstacles = found;
     }
@@ -113,7 +108,7 @@ impl Planner<'_> {
     /// The `ready` of a suite is used after faults, even if no step waits for it.
     fn check_ready_requests(&self, task: &Task, maker: &mut Maker, found: &mut Vec<Obstacle>) {
         for member in task.subject.members() {
-            let ready = task.services.ready(member);
+            let ready = member.service.ready.as_ref();
             let Some(step) = ready.filter(|step| step.behavior().request().is_some()) else {
                 continue;
             };
@@ -150,11 +145,11 @@ impl Planner<'_> {
                 return;
             }
         };
-        if !block.shape.form.is_sequential {
+        if !block.form.is_sequential {
             // What runs at the same time may come first.
             each(node, &mut |step| maker.beside(step));
         }
-        for node in &block.shape.children {
+        for node in &block.children {
             self.in_order(task, node, maker, found);
         }
     }

@@ -7,12 +7,11 @@ use banquet_sdk::{Origin, Section};
 use regex::Regex;
 
 use crate::config::for_each_text;
-use crate::expression::{Vocabulary, Wrong, exact, read_setting};
-use crate::matrix::{Instance, Kind, Matrix};
-use crate::plan::Obstacle;
+use crate::expression::{Names, Wrong, exact, read_setting};
+use crate::matrix::{Cluster, Instance, Kind, Matrix, Step, each};
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::tree::{Cluster, Step, StepTable, Task, each};
+use crate::plan::{Obstacle, Task};
 
 /// An expression that cannot be used, and where it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,13 +26,13 @@ const USERS: [Kind; 2] = [Kind::Provisioner, Kind::Verifier];
 
 /// All expressions of a configuration that cannot be used. What only the lack of a cluster makes
 /// wrong is left to the work on the instance.
-pub fn find_misnamed(table: &'static StepTable, matrix: &Matrix) -> Vec<Misnamed> {
+pub fn find_misnamed(matrix: &Matrix) -> Vec<Misnamed> {
     if matrix.clusters.is_empty() {
         return Vec::new();
     }
     let mut search = Search::default();
     for cluster in &matrix.clusters {
-        search.cluster(&Cluster::read(table, cluster));
+        search.cluster(cluster);
     }
     // Values that suites of clusters share with an instance of none stop only the work on that.
     let mut alone = Search::default();
@@ -87,16 +86,15 @@ impl Search {
     }
 
     fn instances(&mut self, cluster: Option<&Cluster>, instances: &[Arc<Instance>]) {
-        let released = cluster.map(|cluster| &*cluster.released);
         let only_rolling = cluster.map(only_rolling).unwrap_or_default();
         for instance in instances {
             for kind in USERS {
                 let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
-                let names = Vocabulary::at_place(released, Some(instance), rolling);
+                let names = Names::of(cluster, Some(instance), rolling);
                 self.section(&instance.plugin(kind).section, &names, |_| true);
             }
             if cluster.is_some() {
-                let names = Vocabulary::at_place(released, Some(instance), false);
+                let names = Names::of(cluster, Some(instance), false);
                 self.section(&instance.lifecycle, &names, mentions_port);
             }
         }
@@ -107,7 +105,7 @@ impl Search {
             .suite
             .as_deref()
             .and_then(|suite| cluster.member(suite));
-        let names = Vocabulary::at_place(Some(cluster), member.map(Arc::as_ref), step.rolling);
+        let names = Names::of(Some(cluster), member.map(Arc::as_ref), step.rolling);
         let reason = step
             .options
             .failure_reason
@@ -122,11 +120,11 @@ impl Search {
             self.text(text, &names, step.origin.as_ref());
         }
         if step.form().user_code().is_some() {
-            self.section(&step.plugin_settings(), &names, |_| true);
+            self.section(&step.overrides, &names, |_| true);
         }
     }
 
-    fn section(&mut self, section: &Section, names: &Vocabulary, is_read: fn(&str) -> bool) {
+    fn section(&mut self, section: &Section, names: &Names, is_read: fn(&str) -> bool) {
         for_each_text(section, &mut |text, pointer| {
             if text.contains("{{") && is_read(text) {
                 self.text(text, names, section.origin(pointer));
@@ -134,7 +132,7 @@ impl Search {
         });
     }
 
-    fn text(&mut self, text: &str, names: &Vocabulary, at: Option<&Origin>) {
+    fn text(&mut self, text: &str, names: &Names, at: Option<&Origin>) {
         let Err(wrong) = read_setting(text, names) else {
             return;
         };

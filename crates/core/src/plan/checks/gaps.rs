@@ -10,12 +10,12 @@ use banquet_sdk_tools::lookup::shown;
 
 use super::negations::ignored_negations;
 use crate::matrix::actions::Form;
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Action, Cluster, Instance, Kind, Step, StepNode};
 use crate::plan::command_text::deciding_command;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, Options};
 use crate::plan::task::{Gap, Sought};
-use crate::plan::tree::{Action, Cluster, ClusterReader, Item, Step, StepNode, Task};
+use crate::plan::{Item, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
@@ -51,23 +51,18 @@ impl Planner<'_> {
     }
 
     /// Tests count as run if any multisuite of the file runs them, whether or not it is selected.
-    pub(in crate::plan) fn excuse_tests_run_elsewhere(
-        &self,
-        tasks: &mut [Task],
-        clusters: &mut ClusterReader,
-    ) {
+    pub(in crate::plan) fn excuse_tests_run_elsewhere(&self, tasks: &mut [Task]) {
         let gaps = tasks.iter().flat_map(|task| &task.gaps);
         let mut unrun: HashSet<PathBuf> = gaps.filter_map(directory_of_gap).cloned().collect();
         for cluster in &self.matrix.clusters {
             if unrun.is_empty() {
                 break;
             }
-            let cluster = clusters.read(cluster);
-            let Ok(mut task) = self.cluster(&cluster, Command::Test, &Options::default()) else {
+            let Ok(mut task) = self.cluster(cluster, Command::Test, &Options::default()) else {
                 continue;
             };
             self.look_for_tests(&mut task);
-            let named = self.list_named_test_paths(&task, &cluster);
+            let named = self.list_named_test_paths(&task, cluster);
             unrun.retain(|directory| {
                 let directory = self.project.root.join(directory);
                 let is_named =

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Instance, Kind, each};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
-use crate::plan::plugin_context;
-use crate::plan::tree::{Item, Task, each};
+use crate::plan::{Item, Task, plugin_context};
 
 impl Planner<'_> {
     /// Notes the hosts in `task`.

@@ -9,8 +9,8 @@ use banquet_sdk::Origin;
 use crate::config::for_each_text;
 use crate::expression::{Names, exact, peers};
 use crate::matrix::actions::Form;
-use crate::plan::Obstacle;
-use crate::plan::tree::{Block, Cluster, Step, StepNode, Task, each};
+use crate::matrix::{Block, Cluster, Step, StepNode, each};
+use crate::plan::{Obstacle, Task};
 
 /// Why a suite's machine is not there, as a clause.
 type Gone = BTreeMap<String, String>;
@@ -64,18 +64,17 @@ impl Walk<'_> {
     }
 
     fn block(&mut self, block: &Block) {
-        let shape = &block.shape;
-        if shape.form.is_sequential {
-            return shape.children.iter().for_each(|node| self.node(node));
+        if block.form.is_sequential {
+            return block.children.iter().for_each(|node| self.node(node));
         }
         // In another turn than the one that is looked at a member may come to life.
-        for step in changed(shape.children.iter(), |form| form.adds_member) {
+        for step in changed(block.children.iter(), |form| form.adds_member) {
             self.gone.remove(step.suite.as_deref().unwrap_or_default());
         }
         let before = self.gone.clone();
-        let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match shape.background() {
-            Some(beside) => (beside.iter().collect(), shape.main_steps()),
-            None => (shape.children.iter().collect(), &[]),
+        let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match block.background() {
+            Some(beside) => (beside.iter().collect(), block.main_steps()),
+            None => (block.children.iter().collect(), &[]),
         };
         for node in beside {
             self.gone.clone_from(&before);
@@ -85,8 +84,8 @@ impl Walk<'_> {
         for node in steps {
             self.node(node);
         }
-        let created = changed(shape.children.iter(), |form| form.adds_member);
-        for step in changed(shape.children.iter(), |form| form.removes_member) {
+        let created = changed(block.children.iter(), |form| form.adds_member);
+        for step in changed(block.children.iter(), |form| form.removes_member) {
             let anew = created.iter().any(|other| other.suite == step.suite);
             if !anew {
                 self.happened(&step);

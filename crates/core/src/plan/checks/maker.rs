@@ -10,10 +10,9 @@ use banquet_sdk::{Origin, PathKind, Section};
 use banquet_sdk_tools::settings::{missing, missing_program};
 use serde_json::Value;
 
-use crate::matrix::{Filter, Instance, Kind};
-use crate::plan::Obstacle;
+use crate::matrix::{Action, Filter, Instance, Kind, Step};
 use crate::plan::task::Subject;
-use crate::plan::tree::{Action, Step, Task};
+use crate::plan::{Obstacle, Task};
 
 /// Follows the work of a task in order.
 #[derive(Debug, Default)]

@@ -7,10 +7,10 @@ use banquet_sdk_tools::os::find_lossy_operator;
 use banquet_sdk_tools::script::IgnoredFailure;
 use serde_json::Value;
 
-use crate::matrix::Instance;
+use crate::matrix::{Action, Instance, Step, StepNode};
 use crate::plan::command_text::{deciding_command, local_directory, posix_command};
 use crate::plan::task::Gap;
-use crate::plan::tree::{Action, Item, Step, StepNode, Task};
+use crate::plan::{Item, Task};
 use crate::registry::Registry;
 
 pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -> Vec<Gap> {
@@ -79,7 +79,7 @@ pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -
         .iter()
         .filter(|it| it.cluster.is_some())
     {
-        if let Some(ready) = task.services.ready(member) {
+        if let Some(ready) = member.service.ready.as_ref() {
             let found = find(&ready.action, Some(member), Some(ready));
             add(&[], found, Some(&ready.text));
         }

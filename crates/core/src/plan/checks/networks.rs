@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::Error;
 
 use crate::matrix::{Instance, Kind};
+use crate::plan::Task;
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
-use crate::plan::tree::Task;
 
 /// Stands for the network that the driver creates for the cluster.
 const CLUSTER_NETWORK: &str = "";

@@ -2,11 +2,11 @@
 
 use banquet_sdk::{Error, Snapshots};
 
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Instance, Kind, StepNode};
 use crate::plan::context::plugin_context;
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
-use crate::plan::tree::{Item, StepNode, Task};
+use crate::plan::{Item, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn snapshots(&self, task: &Task, found: &mut Vec<Obstacle>) {
@@ -64,8 +64,8 @@ fn has_snapshot(node: &StepNode) -> bool {
 fn is_beside_others(node: &StepNode) -> bool {
     match node {
         StepNode::Step(_) => false,
-        StepNode::Block(block) if block.shape.form.is_sequential => {
-            block.shape.children.iter().any(is_beside_others)
+        StepNode::Block(block) if block.form.is_sequential => {
+            block.children.iter().any(is_beside_others)
         }
         StepNode::Block(_) => has_snapshot(node),
     }

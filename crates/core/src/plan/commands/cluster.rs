@@ -1,18 +1,16 @@
 //! What each command does to a cluster (the table "Commands on a cluster").
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::in_force;
+use super::{in_force, resume};
 use crate::matrix::actions::Effect;
-use crate::matrix::{Instance, Part};
-use crate::plan::Obstacle;
-use crate::plan::inputs::inputs;
+use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, DestroyPolicy, Error, Options};
 use crate::plan::task::Subject;
-use crate::plan::title::{legacy_title, released_title, title};
-use crate::plan::tree::{Action, Cluster, Item, Step, StepNode, Task, each};
+use crate::plan::title::title;
+use crate::plan::{Item, Obstacle, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn cluster(
@@ -21,11 +19,7 @@ impl Planner<'_> {
         command: Command,
         options: &Options,
     ) -> Result<Task, Error> {
-        let mut task = Task::new(
-            cluster.table,
-            Subject::Cluster(cluster.released.clone()),
-            Some(cluster.clone()),
-        );
+        let mut task = Task::new(Subject::Cluster(cluster.clone()), Some(cluster.clone()));
         task.resumes = options.resume;
         match command {
             Command::Create => self.creation(initial(cluster), &mut task),
@@ -34,12 +28,12 @@ impl Planner<'_> {
                 let mut members = cluster.members.clone();
                 members.retain(|member| !member.comes_or_goes() || self.facts.exists(&member.name));
                 self.must_exist(members.iter(), &mut task);
-                task.items.push(all(task.table.setup.clone(), members));
+                task.items.push(all(Action::setup(), members));
             }
             Command::Verify => self.verify(cluster, &mut task),
             Command::Destroy => task
                 .items
-                .push(all(task.table.destroy.clone(), self.all_there_is(cluster))),
+                .push(all(Action::destroy(), self.all_there_is(cluster))),
             Command::Heal => task.items.push(Item::Heal),
             Command::Snapshot => task.items.push(Item::Snapshot(options.snapshot.clone())),
             Command::Restore => task.items.push(Item::Restore(options.snapshot.clone())),
@@ -50,10 +44,10 @@ impl Planner<'_> {
                     self.creation_where_missing(cluster, &mut task);
                 } else {
                     task.items
-                        .push(all(task.table.destroy.clone(), self.all_there_is(cluster)));
+                        .push(all(Action::destroy(), self.all_there_is(cluster)));
                     self.creation(initial(cluster), &mut task);
                 }
-                let (mut from, until) = self.range(cluster, options)?;
+                let (mut from, until) = self.range(cluster, options, &mut task.warnings)?;
                 if options.resume && from <= until {
                     from = in_force::last_healthy(cluster, from);
                 }
@@ -83,7 +77,7 @@ impl Planner<'_> {
     fn creation(&self, members: Vec<Arc<Instance>>, task: &mut Task) {
         if !members.is_empty() {
             task.items.push(Item::Gossip(members.clone()));
-            task.items.push(all(task.table.create.clone(), members));
+            task.items.push(all(Action::create(), members));
         }
         task.items.push(Item::LateGossip);
     }
@@ -104,7 +98,7 @@ impl Planner<'_> {
         self.creation_where_missing(cluster, task);
         let services = self.list_unconverged_services(cluster);
         if !services.is_empty() {
-            task.items.push(all(task.table.converge.clone(), services));
+            task.items.push(all(Action::converge(), services));
         }
         let mut there: HashSet<String> =
             initial(cluster).iter().map(|it| it.suite.clone()).collect();
@@ -234,11 +228,10 @@ impl Planner<'_> {
             let whole = &cluster.steps[number - 1];
             let only_verifies = !whole.has(&|it| !it.form().runs_tests)
                 && !whole
-                    .to_released()
                     .all_options()
                     .iter()
                     .any(|options| options.expect_failure);
-            let part = retain_steps(cluster, whole, &mut |step| has_failed(step))
+            let part = retain_steps(whole, &mut |step| has_failed(step))
                 .filter(|_| only_verifies && number == until);
             task.items.push(Item::Step {
                 number,
@@ -265,11 +258,20 @@ impl Planner<'_> {
     }
 
     /// Numbers of the first and the last step to run.
-    fn range(&self, cluster: &Cluster, options: &Options) -> Result<(usize, usize), Error> {
+    fn range(
+        &self,
+        cluster: &Cluster,
+        options: &Options,
+        warnings: &mut Vec<String>,
+    ) -> Result<(usize, usize), Error> {
         let last = cluster.steps.len();
         let from = match (&options.from, options.resume) {
             (Some(step), _) => find_step_number(cluster, step)?,
-            (None, true) => self.first_not_passed(cluster)?,
+            (None, true) => {
+                let record = self.facts.records.get(&cluster.name);
+                let ended = record.map_or(&[][..], |record| &record.steps);
+                resume::find_first_step(cluster, ended, warnings)?
+            }
             (None, false) => 1,
         };
         let until = match &options.until {
@@ -284,39 +286,6 @@ impl Planner<'_> {
             });
         }
         Ok((from, until))
-    }
-
-    fn first_not_passed(&self, cluster: &Cluster) -> Result<usize, Error> {
-        let Some(record) = self.facts.records.get(&cluster.name) else {
-            return Ok(1);
-        };
-        let ended: HashMap<usize, _> = record.steps.iter().map(|it| (it.number, it)).collect();
-        for (index, node) in cluster.steps.iter().enumerate() {
-            let (number, is) = (index + 1, title(node));
-            let ended = ended.get(&number);
-            match ended.filter(|ended| ended.passed) {
-                None => return Ok(number),
-                // Release 20f5c1f stored no inputs, and compared only its own titles.
-                Some(ended) if ended.inputs.is_empty() && ended.title == legacy_title(node) => {}
-                Some(ended) if ended.title != is && ended.title != released_title(node) => {
-                    return Err(Error::Changed {
-                        cluster: cluster.name.clone(),
-                        number,
-                        was: ended.title.clone(),
-                        is,
-                    });
-                }
-                Some(ended) if ended.inputs != inputs(node, cluster) => {
-                    return Err(Error::OtherInputs {
-                        cluster: cluster.name.clone(),
-                        number,
-                        is,
-                    });
-                }
-                Some(_) => {}
-            }
-        }
-        Ok(cluster.steps.len() + 1)
     }
 }
 
@@ -369,17 +338,13 @@ fn numbered(cluster: &Cluster, keep: &mut impl FnMut(&Step) -> bool) -> Vec<Item
         .filter_map(|(index, node)| {
             Some(Item::Step {
                 number: index + 1,
-                node: retain_steps(cluster, node, keep)?,
+                node: retain_steps(node, keep)?,
             })
         })
         .collect()
 }
 
-fn retain_steps(
-    cluster: &Cluster,
-    node: &StepNode,
-    keep: &mut impl FnMut(&Step) -> bool,
-) -> Option<StepNode> {
+fn retain_steps(node: &StepNode, keep: &mut impl FnMut(&Step) -> bool) -> Option<StepNode> {
     let block = match node {
         StepNode::Step(step) => return keep(step).then(|| node.clone()),
         StepNode::Block(block) => block,
@@ -389,8 +354,8 @@ fn retain_steps(
         ..Part::default()
     };
     let mut children = Vec::new();
-    for (child, number) in block.shape.children.iter().zip(1..) {
-        let kept = retain_steps(cluster, child, keep);
+    for (child, number) in block.children.iter().zip(1..) {
+        let kept = retain_steps(child, keep);
         match &kept {
             None => part.left_out.push(title(child)),
             Some(StepNode::Block(inner)) => part.left_out.extend_from_slice(inner.left_out()),
@@ -399,8 +364,10 @@ fn retain_steps(
         part.numbers.extend(kept.is_some().then_some(number));
         children.push(kept);
     }
-    let part = (!part.left_out.is_empty()).then_some(part);
-    (cluster.table.keep_children)(block, children, part)
+    Some(StepNode::Block(Arc::new(Block {
+        part: (!part.left_out.is_empty()).then_some(part),
+        ..block.with_only(&children)?
+    })))
 }
 
 /// The number of the step that `step` means: a number, a name, or a step's text.

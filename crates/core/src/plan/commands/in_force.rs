@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::plan::tree::{Cluster, Step, StepNode};
+use crate::matrix::{Cluster, Step, StepNode};
 
 /// The faults that the steps before number `from` leave in force, with their numbers, in order.
 fn in_force(cluster: &Cluster, from: usize) -> Vec<(usize, Arc<Step>)> {
@@ -22,10 +22,9 @@ fn in_force(cluster: &Cluster, from: usize) -> Vec<(usize, Arc<Step>)> {
 /// Whether the step at `path` is in the `during` of a block.
 pub(in crate::plan) fn ends_with_block(cluster: &Cluster, path: &[usize]) -> bool {
     (1..path.len()).any(|depth| match cluster.node_at(&path[..depth]) {
-        Some(StepNode::Block(block)) => block
-            .shape
-            .background()
-            .is_some_and(|it| path[depth] <= it.len()),
+        Some(StepNode::Block(block)) => {
+            block.background().is_some_and(|it| path[depth] <= it.len())
+        }
         _ => false,
     })
 }

@@ -2,23 +2,22 @@
 
 use std::sync::Arc;
 
-use crate::matrix::Instance;
+use crate::matrix::{Action, Instance};
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, Error, Options};
-use crate::plan::tree::{Action, Item, StepTable, Task};
-
-fn index(table: &StepTable, word: &str) -> usize {
-    let mut order = table.lifecycle().into_iter();
-    let found = order.position(|action| action.form.word == word);
-    found.unwrap_or(0)
-}
+use crate::plan::{Item, Task};
 
 /// All actions between the last one and `wanted`; one at or before the last is run again alone.
-pub(in crate::plan) fn actions(table: &StepTable, last: Option<&str>, wanted: &str) -> Vec<Action> {
-    let last = last.map_or(0, |word| index(table, word));
-    let wanted = index(table, wanted);
+pub(in crate::plan) fn actions(last: Option<&str>, wanted: &str) -> Vec<Action> {
+    let order = Action::lifecycle();
+    let index = |word| {
+        let found = order.iter().position(|action| action.form.word == word);
+        found.unwrap_or(0)
+    };
+    let last = last.map_or(0, index);
+    let wanted = index(wanted);
     let first = if wanted <= last { wanted } else { last + 1 };
-    table.lifecycle().map(Action::clone)[first..=wanted].to_vec()
+    order[first..=wanted].to_vec()
 }
 
 impl Planner<'_> {
@@ -46,18 +45,14 @@ impl Planner<'_> {
             Command::Test if options.failed && !self.facts.failed.contains(&instance.name) => {
                 (Vec::new(), None)
             }
-            Command::Test if options.keeps_machines() => (
-                all(actions(task.table, last, "verify")),
-                Some(options.destroy),
-            ),
-            Command::Test => (
-                all(task.table.lifecycle().map(Action::clone).into()),
-                Some(options.destroy),
-            ),
+            Command::Test if options.keeps_machines() => {
+                (all(actions(last, "verify")), Some(options.destroy))
+            }
+            Command::Test => (all(Action::lifecycle().into()), Some(options.destroy)),
             Command::Snapshot => (vec![Item::Snapshot(options.snapshot.clone())], None),
             Command::Restore => (vec![Item::Restore(options.snapshot.clone())], None),
             Command::Heal => (vec![Item::Heal], None),
-            other => (all(actions(task.table, last, other.word())), None),
+            other => (all(actions(last, other.word())), None),
         };
         task.items = items;
         task.cleanup = cleanup;
@@ -71,21 +66,20 @@ mod tests {
 
     #[test]
     fn the_state_machine_of_test_kitchen() {
-        use crate::matrix::ActionKind::{Converge, Create, Destroy, Setup, Verify};
         let cases: [(Option<&str>, &str, &[_]); 9] = [
-            (None, "create", &[Create]),
-            (None, "verify", &[Create, Converge, Setup, Verify]),
-            (Some("create"), "create", &[Create]),
-            (Some("create"), "setup", &[Converge, Setup]),
-            (Some("verify"), "verify", &[Verify]),
-            (Some("verify"), "converge", &[Converge]),
-            (Some("converge"), "destroy", &[Destroy]),
-            (None, "destroy", &[Destroy]),
-            (Some("destroy"), "create", &[Create]),
+            (None, "create", &["create"]),
+            (None, "verify", &["create", "converge", "setup", "verify"]),
+            (Some("create"), "create", &["create"]),
+            (Some("create"), "setup", &["converge", "setup"]),
+            (Some("verify"), "verify", &["verify"]),
+            (Some("verify"), "converge", &["converge"]),
+            (Some("converge"), "destroy", &["destroy"]),
+            (None, "destroy", &["destroy"]),
+            (Some("destroy"), "create", &["create"]),
         ];
         for (last, wanted, expected) in cases {
-            let actions = actions(&crate::compat::tree::TABLE, last, wanted);
-            let kinds: Vec<_> = actions.iter().map(|action| action.kind).collect();
+            let actions = actions(last, wanted);
+            let kinds: Vec<_> = actions.iter().map(|action| action.form.word).collect();
             assert_eq!(kinds, expected, "{last:?} to {wanted}");
         }
     }

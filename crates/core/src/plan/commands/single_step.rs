@@ -2,18 +2,19 @@
 
 use std::sync::Arc;
 
+use crate::matrix::{Cluster, StepNode};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
 use crate::plan::request::Command;
-use crate::plan::task::Subject;
-use crate::plan::tree::{Cluster, Item, StepNode, Task};
+use crate::plan::task::{Plan, Subject};
+use crate::plan::{Item, Task};
 
 /// The command under whose rules a single step runs: it neither creates machines nor demands a test.
 const COMMAND: Command = Command::Setup;
 
 impl Planner<'_> {
     /// The plan for `node` on `cluster`, which must have been created.
-    pub(crate) fn plan_single_step(&self, cluster: &Cluster, node: StepNode) -> (Command, Task) {
+    pub(crate) fn plan_single_step(&self, cluster: &Cluster, node: StepNode) -> Plan {
         let mut task = self.single_step(cluster, node);
         let mut members = cluster.members.iter();
         if task.obstacles.is_empty() && !members.any(|it| self.facts.exists(&it.name)) {
@@ -22,24 +23,18 @@ impl Planner<'_> {
                 vec![format!("Run `kitchen converge {}` first.", cluster.name)],
             ));
         }
-        (COMMAND, task)
+        Plan {
+            command: COMMAND,
+            tasks: vec![task],
+        }
     }
 
     /// The task that runs `node`. It is added behind the steps of `cluster`, because those decide
     /// which ports are forwarded and which members have a service.
     pub(crate) fn single_step(&self, cluster: &Cluster, node: StepNode) -> Task {
-        let cluster = Arc::new(Cluster {
-            steps: cluster.steps.iter().chain([&node]).cloned().collect(),
-            services: cluster.services.clone(),
-            table: cluster.table,
-            released: Arc::new(cluster.with_step(node.to_released())),
-        });
+        let cluster = Arc::new(cluster.with_step(node.clone()));
         let number = cluster.steps.len();
-        let mut task = Task::new(
-            cluster.table,
-            Subject::Cluster(cluster.released.clone()),
-            Some(cluster),
-        );
+        let mut task = Task::new(Subject::Cluster(cluster.clone()), Some(cluster));
         task.items.push(Item::Step { number, node });
         task.is_single_step = true;
         task.keeps_held_faults = true;

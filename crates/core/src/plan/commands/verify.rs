@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::in_force::{ends, leaves_fault};
-use crate::plan::tree::{Cluster, Step, StepNode};
+use crate::matrix::{Cluster, Step, StepNode};
 
 /// The `verify` steps, and the waits after the last converge, that do not depend on a fault or on a
 /// destroyed member. Steps are known by their addresses, because two can be written alike.
@@ -33,16 +33,16 @@ impl Walk {
             StepNode::Step(step) => return self.visit_step(step, is_beside_fault),
             StepNode::Block(block) => block,
         };
-        let is_parallel = block.shape.form.is_parallel;
+        let is_parallel = block.form.is_parallel;
         // A block that must fail may need any of its other steps for that.
         let needs_other_steps =
             block.options.expect_failure && (node.has(&breaks) || !self.in_force.is_empty());
         let is_beside_fault =
             is_beside_fault || needs_other_steps || (is_parallel && node.has(&breaks));
-        for child in &block.shape.children {
+        for child in &block.children {
             self.visit(child, is_beside_fault);
         }
-        if let Some(beside) = block.shape.background() {
+        if let Some(beside) = block.background() {
             let ends_with_block = |set: &Arc<Step>| {
                 !set.form().removes_member
                     && beside

@@ -8,8 +8,8 @@ use futures::FutureExt;
 
 use super::hooks;
 use crate::event::{Cause, EventKind};
-use crate::matrix::Kind;
 use crate::matrix::actions::Form;
+use crate::matrix::{Action, Kind};
 use crate::outcome::Failure;
 use crate::run::api::handles::Machine;
 use crate::run::engine::cancellation::blame_cancellation;
@@ -39,7 +39,7 @@ pub(crate) async fn action(
     let _busy = busy.await?;
     if work.action.form.runs_tests && !is_set_up(member) {
         let setup = Arc::new(Work {
-            action: job.task.table.setup.clone(),
+            action: Action::setup(),
             ..Work::clone(work)
         });
         with_events(job, member, &setup, scope).await?;
@@ -67,7 +67,7 @@ async fn with_events(
 ) -> Result<(), Failure> {
     let work = &adapt_to_release(job, member, work).boxed().await?;
     let place = job.place(&work.instance, scope);
-    let action = work.action.kind;
+    let action = work.action.form.kind();
     let attempt = Attempt::on(member);
     job.send(EventKind::Attempted {
         place: place.clone(),
@@ -129,7 +129,7 @@ async fn hooked(
                 work: work.clone(),
                 scope,
             };
-            let behavior = work.action.executor();
+            let behavior = &work.action.behavior;
             let performing = behavior.perform(&machine, &mut state);
             match work.action.form.user_code() {
                 Some(_) => until_hypervisor_fails(job, member, performing).await,

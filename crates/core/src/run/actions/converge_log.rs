@@ -1,9 +1,9 @@
 //! The converges that each member has had, which a new machine in its place must repeat.
 
 use std::collections::HashMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
-use crate::plan::tree::{Cluster, Step, StepNode};
+use crate::matrix::{Cluster, Step, StepNode};
 use crate::run::mutex::locked;
 use crate::state::Ended;
 
@@ -23,7 +23,7 @@ struct State {
 struct History {
     /// Whether a step has made the machine, so that earlier commands do not count.
     is_complete: bool,
-    converges: Vec<Step>,
+    converges: Vec<Arc<Step>>,
 }
 
 impl History {
@@ -32,8 +32,8 @@ impl History {
         self.converges.clear();
     }
 
-    fn add(&mut self, step: &Step) {
-        let is_repeated = |last: &Step| last.overrides.values == step.overrides.values;
+    fn add(&mut self, step: &Arc<Step>) {
+        let is_repeated = |last: &Arc<Step>| last.overrides.values == step.overrides.values;
         if step.form().removes_member {
             self.restart();
         } else if step.form().provisions && !self.converges.last().is_some_and(is_repeated) {
@@ -48,8 +48,8 @@ impl History {
             StepNode::Step(step) if step.is_on(suite) => self.add(step),
             StepNode::Step(_) => {}
             StepNode::Block(block) => {
-                let background = block.shape.background().unwrap_or_default();
-                for child in background.iter().chain(block.shape.main_steps()) {
+                let background = block.background().unwrap_or_default();
+                for child in background.iter().chain(block.main_steps()) {
                     self.add_planned(child, suite);
                 }
             }
@@ -63,7 +63,7 @@ impl ConvergeLog {
         state.first_step = state.first_step.or(path.first().copied());
     }
 
-    pub fn step_passed(&self, step: &Step) {
+    pub fn step_passed(&self, step: &Arc<Step>) {
         if let Some(suite) = &step.suite {
             locked(&self.0)
                 .current
@@ -93,7 +93,12 @@ impl ConvergeLog {
 
     /// The converges of earlier commands are taken from the file. `earlier` has the steps that a test
     /// has ended, and is `None` if the machine is not converged.
-    pub fn list(&self, cluster: &Cluster, suite: &str, earlier: Option<&[Ended]>) -> Vec<Step> {
+    pub fn list(
+        &self,
+        cluster: &Cluster,
+        suite: &str,
+        earlier: Option<&[Ended]>,
+    ) -> Vec<Arc<Step>> {
         let state = locked(&self.0);
         let own = state.current.get(suite).cloned().unwrap_or_default();
         let Some(ended) = earlier.filter(|_| !own.is_complete) else {

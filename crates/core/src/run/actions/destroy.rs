@@ -10,7 +10,7 @@ use futures::FutureExt;
 use tokio::time::Instant;
 
 use crate::event::Cause;
-use crate::matrix::{Instance, Kind, instance_name, limits};
+use crate::matrix::{Action, Instance, Kind, instance_name, limits};
 use crate::outcome::Failure;
 use crate::plan::Command;
 use crate::run::engine::context::context;
@@ -181,7 +181,7 @@ pub(crate) async fn dissolve(job: &Job<'_>, scope: &Scope) -> Result<(), Failure
         if former.is_some_and(|it| has_members(job, it)) {
             continue;
         }
-        let work = Work::of(job.task.table.destroy.clone(), instance, job.task);
+        let work = Work::of(Action::destroy(), instance, job.task);
         let mut cx = removal(job, &work, &State::in_memory(), scope).await?;
         // Who destroys what `.kitchen` does not know may have killed a run and removed its files.
         cx.after_crash |= job.is_first && job.run.command == Command::Destroy;

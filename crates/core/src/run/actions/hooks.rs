@@ -9,9 +9,8 @@ use serde_json::Value;
 
 use super::hook_settings::{Hook, hooks};
 use crate::event::Cause;
-use crate::matrix::Kind;
+use crate::matrix::{Action, Kind};
 use crate::outcome::Failure;
-use crate::plan::tree::Action;
 use crate::plan::{mentions_port, name_peers_file};
 use crate::run::engine::context::context;
 use crate::run::engine::job::Job;

@@ -9,7 +9,7 @@ use banquet_sdk_tools::{lookup, private};
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};
 use crate::event::Cause;
-use crate::matrix::phases;
+use crate::matrix::{Action, phases};
 use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
@@ -121,7 +121,7 @@ async fn while_paused(
     }
     let paused = job.ledger.note(
         "snapshot",
-        state::PAUSED,
+        state::StoredFault::paused(),
         names(std::slice::from_ref(&running)),
     )?;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
@@ -364,7 +364,7 @@ async fn make_room(
         member.connection.forget().await;
         return Ok(());
     }
-    let work = Work::of(job.task.table.destroy.clone(), &made, job.task);
+    let work = Work::of(Action::destroy(), &made, job.task);
     scope
         .limit(
             "the restore",

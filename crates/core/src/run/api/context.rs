@@ -43,7 +43,7 @@ impl<'a> StepContext<'a> {
     /// Whether the step is a command in the `start` of its suite.
     pub fn is_start_command(self) -> bool {
         self.member().is_some_and(|member| {
-            let commands = self.job.task.services.start(&member.instance);
+            let commands = &member.instance.service.start;
             commands.iter().any(|step| std::ptr::eq(step, self.step))
         })
     }

@@ -112,7 +112,8 @@ impl CrashService<'_> {
         let Some(entry) = self.ledger_entry() else {
             return Ok(());
         };
-        job.ledger.replace_damage(entry.id, state::OFF)?;
+        job.ledger
+            .replace_fault(entry.id, state::StoredFault::off())?;
         locked(&job.services.crashes).insert(entry.id);
         member.connection.forget_unless_opening();
         if is_service(job, member) {
@@ -144,7 +145,7 @@ impl CrashService<'_> {
             return main.turn_policy_off().await;
         }
         let _busy = job.exclude_actions(member).await;
-        job.ledger.replace_damage(entry.id, entry.stored.what)?;
+        job.ledger.replace_fault(entry.id, entry.stored.fault)?;
         main.expect_restarts(&crashed.id);
         main.catch_up().await.map(drop)
     }
@@ -194,6 +195,6 @@ impl CrashService<'_> {
 
     fn ledger_entry(&self) -> Option<LedgerEntry> {
         let mut all = self.main.job.ledger.broken().into_iter();
-        all.find(|entry| entry.tag == self.target.tag)
+        all.find(|entry| entry.tag() == self.target.tag)
     }
 }

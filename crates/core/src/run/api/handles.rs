@@ -4,8 +4,8 @@ use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::Status;
 
+use crate::matrix::Step;
 use crate::outcome::Failure;
-use crate::plan::tree::Step;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -15,7 +15,7 @@ use crate::run::members::member::Member;
 #[derive(Clone, Copy)]
 pub(crate) struct StepContext<'a> {
     pub(in crate::run) job: &'a Job<'a>,
-    pub step: &'a Step,
+    pub step: &'a Arc<Step>,
     pub scope: &'a Scope,
 }
 

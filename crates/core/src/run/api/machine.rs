@@ -9,7 +9,7 @@ use super::handles::Machine;
 use super::report::ReportService;
 use crate::matrix::{Instance, Kind};
 use crate::outcome::Failure;
-use crate::plan::tree::Task;
+use crate::plan::Task;
 use crate::registry::Registry;
 use crate::run::actions::collect::collect_path;
 use crate::run::engine::context::{context, on_member, quiet_context};

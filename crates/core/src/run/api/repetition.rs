@@ -1,11 +1,13 @@
 //! Lets a step run other checks, whose results it reports itself.
 
+use std::sync::Arc;
+
 use futures::FutureExt;
 
 use super::handles::StepContext;
 use crate::event::Place;
+use crate::matrix::{Cluster, Step};
 use crate::outcome::Failure;
-use crate::plan::tree::{Cluster, Step};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::step::perform;
 use crate::run::observers::expected_failure::Captured;
@@ -16,12 +18,12 @@ impl<'a> StepContext<'a> {
         self.job.task.cluster.as_deref()
     }
 
-    pub fn for_step(self, step: &'a Step) -> Self {
+    pub fn for_step(self, step: &'a Arc<Step>) -> Self {
         Self { step, ..self }
     }
 
     /// Runs one attempt of `check` without events. A failure comes with the end of its output.
-    pub async fn run_unreported(self, check: &Step) -> Result<(), (Failure, FailureOutput)> {
+    pub async fn run_unreported(self, check: &Arc<Step>) -> Result<(), (Failure, FailureOutput)> {
         let captured = Captured::default();
         let scope = Scope {
             captured: Some(captured.clone()),

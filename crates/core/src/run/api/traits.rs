@@ -5,24 +5,24 @@ use std::sync::Arc;
 
 use banquet_macros::async_trait;
 use banquet_sdk::State;
+use serde::Serialize;
 use serde_json::Value;
 
 use super::handles::{FaultTarget, Machine, StepContext};
 use crate::event::Cause;
+use crate::matrix::StepNode;
 use crate::matrix::actions::Form;
-use crate::matrix::{self, ActionKind};
 use crate::outcome::{Failure, Outcome};
-use crate::plan::tree::{Action, Shape, StepNode};
 use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::link_effect::LinkEffect;
-use crate::state::{Damage, Impact, Site};
+use crate::state::{Impact, Site, StoredFault};
 use crate::timeline::members::Harm;
 use crate::verdict::rules::Viewpoint;
 
 #[async_trait]
-pub(crate) trait Execute: Describe {
+pub(crate) trait Execute: Describe + ToJson + Any {
     /// Does one attempt. The engine handles retries, rounds and `expect_failure`, and drops the future
     /// at the time limit. A check that finds a wrong result returns [`Failure::verdict`].
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure>;
@@ -48,11 +48,26 @@ pub(crate) trait Execute: Describe {
 /// A fault on one member. The engine stores the value before it calls `set`, and reads it back to
 /// call `undo`, perhaps in another process.
 #[async_trait]
-pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
+pub(crate) trait Fault: DescribeFault + StoredKind + ToJson + Any {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure>;
 
     /// Must also succeed if `set` has not run, or only in part.
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure>;
+
+    /// The first word of its step.
+    fn word(&self) -> &str {
+        self.kind()
+    }
+
+    /// The part of its value that `undo` needs. It is stored unmasked.
+    fn stored_keys(&self) -> Value {
+        self.to_json()
+    }
+
+    /// For messages: the user's command that undoes it.
+    fn undo_command(&self) -> Option<&str> {
+        None
+    }
 
     /// The value for this member, if that depends on its suite or on expressions.
     fn bind(&self, _machine: &Machine<'_>) -> Result<Option<Box<dyn Fault>>, Failure> {
@@ -122,19 +137,30 @@ pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
     }
 }
 
-/// Converts a fault to released types. `compat` implements it for all that derive serde's traits.
-pub(crate) trait EncodeFault {
-    fn to_planned(&self) -> matrix::Fault;
+/// The name under which the record of a cluster has a fault. `steps!` implements it for declared faults.
+pub(crate) trait StoredKind {
+    fn kind(&self) -> &'static str;
+}
 
-    fn to_stored(&self, tag: &str) -> Damage {
-        self.to_planned().to_stored(tag)
+/// The values of the keys of a step, a fault or a block. Deriving `Serialize` implements it.
+pub(crate) trait ToJson {
+    fn to_json(&self) -> Value;
+}
+
+impl<T: Serialize> ToJson for T {
+    fn to_json(&self) -> Value {
+        serde_json::json!(self)
     }
+}
 
-    fn from_keys(_keys: &Value) -> Option<Self>
-    where
-        Self: Sized,
-    {
-        None
+impl StoredFault {
+    pub(crate) fn new(fault: &dyn Fault, tag: &str) -> Self {
+        Self {
+            kind: fault.kind().into(),
+            keys: fault.stored_keys(),
+            tag: tag.into(),
+            impact: fault.impact(),
+        }
     }
 }
 
@@ -145,9 +171,16 @@ impl<T: Fault> From<T> for Box<dyn Fault> {
 }
 
 #[async_trait]
-pub(crate) trait ExecuteBlock: DescribeBlock {
+pub(crate) trait ExecuteBlock: DescribeBlock + ToJson + 'static {
     async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure>;
+
+    /// The block that it becomes if a command leaves out the children that are `None`. By default it stays the same.
+    fn keep_children(&self, _kept: &[Option<StepNode>]) -> Option<Remainder> {
+        None
+    }
 }
+
+pub(crate) type Remainder = (&'static Form, Arc<dyn ExecuteBlock>);
 
 #[derive(Clone, Copy)]
 pub(crate) struct BlockContext<'a> {
@@ -167,43 +200,5 @@ impl BlockContext<'_> {
             _ if self.scope.cancel.is_cancelled() => Err(Failure::interrupted()),
             _ => Ok(()),
         }
-    }
-}
-
-impl Action {
-    pub fn new(form: &'static Form, kind: ActionKind, executor: Arc<dyn Execute>) -> Self {
-        Self {
-            form,
-            kind,
-            behavior: executor.clone(),
-            executor: Arc::new(executor),
-        }
-    }
-
-    pub fn executor(&self) -> &dyn Execute {
-        let executor = self.executor.downcast_ref::<Arc<dyn Execute>>();
-        &**executor.expect("`Action::new` has stored this type")
-    }
-}
-
-impl Shape {
-    pub fn new(
-        form: &'static Form,
-        kind: ActionKind,
-        executor: Arc<dyn ExecuteBlock>,
-        children: Vec<StepNode>,
-    ) -> Self {
-        Self {
-            form,
-            kind,
-            behavior: executor.clone(),
-            executor: Box::new(executor),
-            children,
-        }
-    }
-
-    pub fn executor(&self) -> &dyn ExecuteBlock {
-        let executor = self.executor.downcast_ref::<Arc<dyn ExecuteBlock>>();
-        &**executor.expect("`Shape::new` has stored this type")
     }
 }

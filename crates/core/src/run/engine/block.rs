@@ -5,8 +5,8 @@ use futures::stream::FuturesOrdered;
 
 use super::node::RunNode;
 use super::scope::Scope;
+use crate::matrix::Block;
 use crate::outcome::{Failure, Outcome};
-use crate::plan::tree::Block;
 use crate::run::api::traits::BlockContext;
 
 /// The steps of a block, each under the number that it has in the block as it is written.
@@ -15,17 +15,17 @@ pub(crate) async fn run_block(
     block: &Block,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let children = block.shape.children.iter().enumerate();
+    let children = block.children.iter().enumerate();
     let scopes: Vec<Scope> = children
         .map(|(index, _)| scope.at(block.number(index)))
         .collect();
     let cx = BlockContext {
         run,
-        steps: &block.shape.children,
+        steps: &block.children,
         scopes: &scopes,
         scope,
     };
-    block.shape.executor().run(cx).await
+    block.behavior.run(cx).await
 }
 
 /// No step waits for another one. But it begins only when its events have room: thousands of steps
@@ -69,9 +69,9 @@ mod tests {
 
     use super::*;
     use crate::event::Cause;
+    use crate::matrix::StepNode;
     use crate::matrix::{Matrix, NoPlugins};
     use crate::plan::title::title;
-    use crate::plan::tree::StepNode;
 
     /// Runs steps that do nothing but end: one of them with a failure, one only when it is cancelled,
     /// and those beside others when these have ended.
@@ -156,8 +156,7 @@ mod tests {
         );
         let config = crate::matrix::tests::load(&text).unwrap();
         let matrix = Matrix::build(&config, &NoPlugins).unwrap();
-        let StepNode::Block(block) = &crate::compat::tree::read_node(&matrix.clusters[0].steps[0])
-        else {
+        let StepNode::Block(block) = &matrix.clusters[0].steps[0] else {
             panic!("{text} has no block");
         };
         let ended = run_block(&fake, block, &Scope::new(&CancellationToken::new())).await;

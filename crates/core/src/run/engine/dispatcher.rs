@@ -19,14 +19,13 @@ use super::job::Job;
 use crate::config::Config;
 use crate::event::{self, Cause, Event, EventKind, RunVerdict};
 use crate::outcome::{Failure, Outcome};
-use crate::plan::Command;
-use crate::plan::tree::Task;
+use crate::plan::{Plan, Task};
 use crate::run::control::Control;
 use crate::run::events::described;
 use crate::run::events::secrets::secrets;
 use crate::run::events::sink::Sink;
 use crate::run::events::summary::{StepSummary, SubjectSummary, Summary};
-use crate::run::fault::entry::{ReadFault, describe_in_force};
+use crate::run::fault::entry::describe_in_force;
 use crate::run::kitchen::{Kitchen, Options, Run, Stop};
 use crate::run::members::member::Member;
 use crate::run::members::own;
@@ -49,13 +48,6 @@ pub struct RunHandle {
 
 /// Events that may wait for their reader; then the run waits.
 const WAITING: usize = 1024;
-
-/// The typed form of a plan.
-pub(crate) struct Plan {
-    pub command: Command,
-    pub tasks: Vec<Task>,
-    pub read_fault: ReadFault,
-}
 
 /// A run of `plan` that has not begun yet. With `config`, the tests of the run can request steps.
 pub(crate) fn start_with_config(
@@ -118,7 +110,6 @@ async fn run(
             id,
             started: Instant::now(),
             command: plan.command,
-            read_fault: plan.read_fault,
             kitchen,
             config,
             options,

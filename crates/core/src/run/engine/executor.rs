@@ -17,12 +17,11 @@ use super::scope::Scope;
 use super::stalled::record_stalls;
 use super::work::Work;
 use crate::event::{self, Cause};
-use crate::matrix::Instance;
+use crate::matrix::{Action, Instance, StepNode};
 use crate::outcome::{Failure, Outcome};
-use crate::plan::inputs::inputs;
+use crate::plan::fingerprint::hash_settings;
 use crate::plan::title::title;
-use crate::plan::tree::{Action, Item, StepNode};
-use crate::plan::{Command, DestroyPolicy, Subject};
+use crate::plan::{Command, DestroyPolicy, Item, Subject};
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::{collect, modules, snapshot};
@@ -261,7 +260,7 @@ impl<'a> Executor<'a> {
             ended = ended.and(
                 all(
                     job,
-                    &job.task.table.destroy,
+                    &Action::destroy(),
                     job.task.subject.members(),
                     &Scope::new(&run.stop.now),
                 )
@@ -347,7 +346,7 @@ impl<'a> Executor<'a> {
                 let duration = replay(&self.job, node, done, &scope.at(*number)).await;
                 self.ended(*number, node, Outcome::Reused(done.at), duration)?;
             } else if let Some(node) = &stage.node {
-                replay(&self.job, &(task.table.read_node)(node), done, scope).await;
+                replay(&self.job, node, done, scope).await;
             }
         }
         Ok(())
@@ -454,7 +453,7 @@ impl<'a> Executor<'a> {
             number,
             title: title(node),
             passed: error.is_none(),
-            inputs: cluster.map(|it| inputs(node, it)).unwrap_or_default(),
+            settings: cluster.map(|cluster| hash_settings(node, cluster)),
             error,
         })?)
     }

@@ -14,8 +14,8 @@ use super::scope::Scope;
 use crate::config::for_each_text;
 use crate::event::Cause;
 use crate::expression::{
-    Endpoint, Names, OUTPUTS, SHOW_OUTPUT, Template, Vocabulary, Wrong, exact, host_and_port,
-    read_setting, read_step,
+    Endpoint, Names, OUTPUTS, SHOW_OUTPUT, Template, Wrong, exact, host_and_port, read_setting,
+    read_step,
 };
 use crate::matrix::{Cluster, Instance};
 use crate::outcome::Failure;
@@ -24,7 +24,7 @@ use crate::run::members::ports::table::{Forwarded, placeholder};
 /// What expressions may name at a moment of the run. Facts of all members are gathered when a text asks
 /// for any.
 pub(crate) struct Expressions {
-    vocabulary: Vocabulary,
+    names: Names,
     cluster: Option<Arc<Cluster>>,
     peers: Arc<Peers>,
     own: Option<Own>,
@@ -121,13 +121,13 @@ impl Made {
 impl Expressions {
     /// With the living members, and what is known of the member that the value belongs to.
     pub fn new(
-        vocabulary: Vocabulary,
+        names: Names,
         cluster: Option<Arc<Cluster>>,
         peers: Arc<Peers>,
         own: Option<Own>,
     ) -> Self {
         Self {
-            vocabulary,
+            names,
             cluster,
             peers,
             own,
@@ -183,18 +183,18 @@ impl Expressions {
             facts
         };
         let (cluster, own) = (self.cluster.as_deref(), self.own.as_ref());
-        let names = &self.vocabulary.names;
+        let names = &self.names;
         Made::new(names, cluster, &self.peers, own, &self.outputs, &with_ports)
     }
 
     /// The text of a step with its expressions replaced. `at` is where it is written.
     pub fn text(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read_step(text, &self.vocabulary), at)
+        self.render(text, read_step(text, &self.names), at)
     }
 
     /// As [`Self::text`], outside of steps. There, `{{platform}}` belongs to other tools.
     pub fn setting(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read_setting(text, &self.vocabulary), at)
+        self.render(text, read_setting(text, &self.names), at)
     }
 
     fn render(

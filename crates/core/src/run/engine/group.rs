@@ -2,7 +2,6 @@
 //! whose plugin works on all of them at once into batches.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk_tools::cleanup;
@@ -18,10 +17,9 @@ use super::node::RunNode;
 use super::scope::Scope;
 use super::seat::{Message, ReplySender, Request, Seat};
 use crate::event::{self, EventKind};
-use crate::matrix::StepGroup;
+use crate::matrix::{Block, Step, StepGroup, StepNode};
 use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
-use crate::plan::tree::{Block, Step, StepNode};
 use crate::run::actions::batch::run_batch;
 use crate::run::fault::choose_groups;
 use crate::run::releases::updates::sort_into_waves;
@@ -37,7 +35,7 @@ pub(crate) async fn run_group(
     let chosen = choose_suites(job, block, group, scope).await?;
     let mut nodes = Vec::new();
     let mut scopes = Vec::new();
-    for (index, node) in block.shape.children.iter().enumerate() {
+    for (index, node) in block.children.iter().enumerate() {
         let inner = scope.at(block.number(index));
         let suite = step_of(node).and_then(|step| step.suite.as_ref());
         if chosen
@@ -131,14 +129,15 @@ async fn choose_suites(
     group: &StepGroup,
     scope: &Scope,
 ) -> Result<Option<HashSet<String>>, Failure> {
-    let first = block.shape.children.iter().find_map(step_of);
+    let first = block.children.iter().find_map(step_of);
     let Some(first) = first.filter(|_| !group.choices.is_empty()) else {
         return Ok(None);
     };
-    let mut whole = first.clone();
-    let written = Arc::make_mut(&mut whole.released);
-    written.text.clone_from(&group.text);
-    written.choices = vec![group.choices.clone()];
+    let whole = Step {
+        text: group.text.clone(),
+        choices: vec![group.choices.clone()],
+        ..Step::clone(first)
+    };
     let members = choose_groups(job, &whole, scope).await?.concat();
     Ok(Some(
         members.iter().map(|it| it.instance.suite.clone()).collect(),

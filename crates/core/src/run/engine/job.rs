@@ -13,12 +13,11 @@ use super::expression::{Expressions, Own};
 use super::outputs::Outputs;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Place};
-use crate::expression::Vocabulary;
-use crate::matrix::{ActionKind, Instance, Kind};
+use crate::expression::Names;
+use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
 use crate::outcome::{Failure, Outcome};
 use crate::plan::outline::record_outline;
-use crate::plan::tree::{Item, Step, StepNode, Task};
-use crate::plan::{self, NamedPorts, made_otherwise};
+use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
 use crate::run::actions::baselines::Baselines;
@@ -183,15 +182,8 @@ impl<'a> Job<'a> {
             is_first: lock.is_new,
             members,
             made_otherwise: otherwise,
-            ledger: Ledger::open(
-                &project.kitchen(),
-                cluster,
-                &run.id,
-                destroys,
-                clock,
-                run.read_fault,
-            )?
-            .with_recorder(recorder.clone()),
+            ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?
+                .with_recorder(recorder.clone()),
             addresses: AddressBook::default(),
             clock,
             stalls: Stalls::start(clock),
@@ -335,16 +327,16 @@ impl<'a> Job<'a> {
             let peer = living.or_else(|| Some(self.members.member(instance).ok()?.peer()));
             Own::of(instance, peer.unwrap_or_default())
         });
-        let cluster = self.task.released.cluster.clone();
+        let cluster = self.task.cluster.clone();
         let peers = known.peers.clone();
-        let vocabulary = Vocabulary::at_place(cluster.as_deref(), instance, rolling);
-        let members = self.members.living().take_while(|_| vocabulary.has_outputs);
+        let names = Names::of(cluster.as_deref(), instance, rolling);
+        let members = self.members.living().take_while(|_| names.has_outputs);
         let outputs = members.filter_map(|member| {
             let outputs = self.modules(&member.instance)?.outputs(&member.state());
             Some((member.instance.suite.clone(), outputs))
         });
         let outputs = Outputs(outputs.collect());
-        Expressions::new(vocabulary, cluster, peers, own).with_outputs(outputs)
+        Expressions::new(names, cluster, peers, own).with_outputs(outputs)
     }
 
     /// The driver of `instance`, if it applies modules.

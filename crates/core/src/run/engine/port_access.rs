@@ -8,9 +8,9 @@ use banquet_sdk::ErrorKind;
 
 use super::context::quiet_context;
 use super::job::Job;
+use crate::matrix::{Step, each};
 use crate::outcome::Failure;
-use crate::plan::probed_suite;
-use crate::plan::tree::{Item, Step, Task, each};
+use crate::plan::{Item, Task, probed_suite};
 
 /// A driver that takes longer reports its problem when it creates the machine.
 const ANSWER_LIMIT: Duration = Duration::from_secs(5);

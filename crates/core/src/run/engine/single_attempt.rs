@@ -13,9 +13,8 @@ use super::scope::{Enough, Scope};
 use super::stalled::blame_stall;
 use super::step::{perform, prepare_watchers};
 use crate::event::Cause;
-use crate::matrix::{FailureReason, StepOptions, TimeLimit};
+use crate::matrix::{FailureReason, Step, StepNode, StepOptions, TimeLimit};
 use crate::outcome::{Failure, FailureKind};
-use crate::plan::tree::{Step, StepNode};
 use crate::run::monitor::{cause, checkpoints};
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
@@ -179,7 +178,7 @@ impl Attempt<'_> {
         let is_lasting = |step: &Step| step.form().watches || step.behavior().lasts_throughout();
         let ends_by_itself = match self.node {
             StepNode::Step(step) => is_lasting(step),
-            StepNode::Block(block) => block.shape.form.starts_all_at_once(),
+            StepNode::Block(block) => block.form.starts_all_at_once(),
         };
         if ends_by_itself {
             return self.run_node(scope).await;

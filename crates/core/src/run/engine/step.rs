@@ -1,14 +1,16 @@
 //! Runs one attempt of a step, with the bookkeeping that the properties of its form ask for.
 
+use std::sync::Arc;
+
 use futures::FutureExt;
 
 use super::infrastructure::{until_hypervisor_fails, until_interruption};
 use super::job::Job;
 use super::scope::Scope;
 use super::stalled::blame_stall;
+use crate::matrix::{Block, Step, each};
 use crate::outcome::Failure;
 use crate::plan::Command;
-use crate::plan::tree::{Block, Step, each};
 use crate::run::api::handles::StepContext;
 use crate::run::api::traits::Execute;
 use crate::run::fault::cover_new_addresses;
@@ -27,7 +29,7 @@ use crate::timeline::Observed;
 ///
 /// Each action is boxed by itself: ten thousand steps at once must not each have the size of the
 /// largest.
-pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
+pub(crate) async fn perform(job: &Job<'_>, step: &Arc<Step>, scope: &Scope) -> Result<(), Failure> {
     job.services.check_exits()?;
     if job.run.command == Command::Test && !job.task.is_single_step {
         job.converges.test_step_began(&scope.step);
@@ -50,7 +52,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         checkpoints::before_removal(job, step).boxed().await;
     }
     let began = job.clock.now();
-    let behavior = step.action.executor();
+    let behavior = step.behavior();
     let cx = StepContext { job, step, scope };
     let changing = checkpoints::intervene_by_step(job, step);
     let result = match behavior
@@ -121,19 +123,18 @@ async fn perform_action(behavior: &dyn Execute, cx: StepContext<'_>) -> Result<(
 
 /// Lets the steps that watch get ready before a block whose children run at the same time.
 pub(super) async fn prepare_watchers(job: &Job<'_>, block: &Block, scope: &Scope) {
-    if !block.shape.form.is_parallel {
+    if !block.form.is_parallel {
         return;
     }
     let mut watchers = Vec::new();
-    for node in &block.shape.children {
+    for node in &block.children {
         each(node, &mut |step| {
             watchers.extend(step.form().watches.then(|| step.clone()));
         });
     }
     for step in &watchers {
         if step.suite.is_none() || job.living(step).is_ok() {
-            step.action
-                .executor()
+            step.behavior()
                 .prepare(StepContext { job, step, scope })
                 .await;
         }

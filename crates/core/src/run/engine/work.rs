@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Section};
 
-use crate::matrix::{self, Instance};
-use crate::plan::Sought;
-use crate::plan::tree::{Action, Step, Task};
+use crate::matrix::{Action, Instance, Step};
+use crate::plan::{Sought, Task};
 use crate::run::releases::table::Checkout;
 
 /// An action, and the instance with the settings that hold for it.
@@ -23,7 +22,7 @@ pub(crate) struct Work {
     pub files_except: Option<Vec<String>>,
     /// Whether it is part of a turn of `rolling`.
     pub rolling: bool,
-    pub step: Option<Arc<matrix::Step>>,
+    pub step: Option<Arc<Step>>,
     /// Set if the user's code comes from a release, and not from the working tree.
     pub checkout: Option<Arc<Checkout>>,
 }
@@ -46,22 +45,21 @@ impl Work {
 
     /// For calls of plugins outside of any action.
     pub fn plain(instance: &Arc<Instance>, task: &Task) -> Self {
-        Self::of(task.table.idle.clone(), instance, task)
+        Self::of(Action::idle(), instance, task)
     }
 
     /// The action of a step, with the settings that the step brings.
-    pub fn step(step: &Step, instance: &Arc<Instance>, task: &Task) -> Self {
+    pub fn step(step: &Arc<Step>, instance: &Arc<Instance>, task: &Task) -> Self {
         let mut work = Self::of(step.action.clone(), instance, task);
-        let settings = step.plugin_settings();
-        if !settings.values.is_empty() {
+        if !step.overrides.values.is_empty() {
             work.instance = Arc::new(instance.for_step(step));
-            work.overrides = settings;
+            work.overrides = step.overrides.clone();
         }
         work.tests = task.sought(instance, Some(step));
         work.idempotent = step.options.idempotent;
         work.files_except.clone_from(&step.options.files_except);
         work.rolling = step.rolling;
-        work.step = Some(step.released.clone());
+        work.step = Some(step.clone());
         work
     }
 

@@ -3,10 +3,9 @@
 use std::collections::HashMap;
 
 use crate::event::{EventKind, Planned};
-use crate::matrix::phases;
-use crate::plan::Subject;
+use crate::matrix::{Cluster, StepNode, phases};
 use crate::plan::title::{case, title};
-use crate::plan::tree::{Cluster, Item, StepNode, Task};
+use crate::plan::{Item, Subject, Task};
 
 /// Name of the platform that a subject is on.
 pub(crate) fn platform(subject: &Subject) -> &str {
@@ -66,8 +65,8 @@ fn planned(cluster: &Cluster) -> Vec<Planned> {
 
 fn describe(cluster: &Cluster, node: &StepNode, step: &[usize]) -> Planned {
     let (action, suite, checks) = match node {
-        StepNode::Step(step) => (step.action.kind, step.suite.as_ref(), step.checks()),
-        StepNode::Block(block) => (block.shape.kind, None, block.options.expect_failure),
+        StepNode::Step(step) => (step.form().kind(), step.suite.as_ref(), step.checks()),
+        StepNode::Block(block) => (block.form.kind(), None, block.options.expect_failure),
     };
     let member = suite.and_then(|suite| cluster.member(suite));
     Planned {

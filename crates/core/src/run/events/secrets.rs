@@ -8,8 +8,8 @@ use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
 
 use super::local_secrets::gather_from_file;
-use crate::matrix::{Instance, Kind};
-use crate::plan::tree::{Task, each};
+use crate::matrix::{Instance, Kind, each};
+use crate::plan::Task;
 use crate::run::kitchen::Kitchen;
 
 /// What must not be shown: what the caller knows, and what the settings of all that is worked on

@@ -8,9 +8,8 @@ use futures::future::BoxFuture;
 
 use super::busiest::find_busiest;
 use crate::event::Cause;
-use crate::matrix::Choice;
+use crate::matrix::{Choice, Step};
 use crate::outcome::Failure;
-use crate::plan::tree::Step;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -83,7 +82,7 @@ fn seed(job: &Job<'_>) -> Result<u32, Failure> {
 /// The narrowest choice comes first, so that `role:leader | store` leaves the leader on its side.
 fn rank(choice: &Choice) -> usize {
     match choice {
-        Choice::Asked { .. } => 0,
+        Choice::Asked { .. } | Choice::Busiest(_) => 0,
         Choice::Among(suites) => suites.len() * 2,
         Choice::Share(..) => 3,
         Choice::Rest => usize::MAX,
@@ -101,10 +100,8 @@ struct Chooser<'a> {
 impl<'a> Chooser<'a> {
     fn choose<'b>(&'b self, choice: &'b Choice) -> BoxFuture<'b, Result<Vec<&'a Member>, Failure>> {
         Box::pin(async move {
-            if let Some(suites) = choice.as_busiest() {
-                return self.choose_busiest(&suites).map(|member| vec![member]);
-            }
             match choice {
+                Choice::Busiest(suites) => Ok(vec![self.choose_busiest(suites)?]),
                 Choice::Among(suites) => Ok(self.among(suites)),
                 Choice::Rest => Ok(self.free.clone()),
                 Choice::Asked { role, command } => {

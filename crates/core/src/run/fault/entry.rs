@@ -8,14 +8,11 @@ use super::link_effect::LinkEffect;
 use crate::run::api::traits::Fault;
 use crate::state::{Broken, Impact};
 
-pub(crate) type ReadFault = fn(Broken) -> LedgerEntry;
-
 #[derive(Clone)]
 pub(crate) struct LedgerEntry {
     pub stored: Broken,
     /// Has as much of the original value as `undo` needs.
     pub fault: Arc<dyn Fault>,
-    pub tag: String,
 }
 
 impl Deref for LedgerEntry {
@@ -33,6 +30,15 @@ impl Borrow<Broken> for LedgerEntry {
 }
 
 impl LedgerEntry {
+    pub fn new(stored: Broken) -> Self {
+        let fault = stored.fault.read().into();
+        Self { stored, fault }
+    }
+
+    pub fn tag(&self) -> &str {
+        &self.stored.fault.tag
+    }
+
     pub fn impact(&self) -> Impact {
         self.fault.impact()
     }

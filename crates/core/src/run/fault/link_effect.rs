@@ -99,7 +99,7 @@ impl LinkEffect {
         }
     }
 
-    /// Whether the released `Links` cannot express it.
+    /// Whether `Links` cannot express it.
     pub fn needs_peer_rules(&self) -> bool {
         !self.ports.is_empty()
             || match self.peers {

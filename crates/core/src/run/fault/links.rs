@@ -26,7 +26,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::members::member::{Member, names};
 use crate::run::services::faults::lacks_network;
-use crate::state::{Broken, Impact};
+use crate::state::{Broken, Impact, StoredFault};
 
 /// Breaks links; gives the number of what is broken by it.
 pub(super) async fn break_links(
@@ -37,10 +37,10 @@ pub(super) async fn break_links(
     scope: &Scope,
 ) -> Result<u64, Failure> {
     let started = Instant::now();
-    let planned = (job.run.read_fault)(Broken {
+    let planned = LedgerEntry::new(Broken {
         id: 0,
         step: text.into(),
-        what: fault.to_stored(""),
+        fault: StoredFault::new(fault, ""),
         groups: names(groups),
         since: jiff::Timestamp::now(),
     });
@@ -48,7 +48,7 @@ pub(super) async fn break_links(
     let has_changed = has_changed.map_err(|it| it.prefixed(text))?;
     let broken = job
         .ledger
-        .note(text, planned.stored.what, planned.stored.groups)?;
+        .note(text, planned.stored.fault, planned.stored.groups)?;
     let members = job
         .members
         .iter()

@@ -57,7 +57,7 @@ pub(super) async fn undo_power(
             return Ok(job.ledger.strike_off_instance(name)?);
         }
         let mut target =
-            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+            FaultTarget::new(Machine::new(job, member, scope), &broken.step, broken.tag());
         target.known_status = Some(found);
         broken.fault.undo(&target).await?;
     }
@@ -196,7 +196,7 @@ pub(super) async fn reopen_recreations(
                 format!("recreate {}", instance.suite),
                 vec![vec![instance.name.clone()]],
             );
-            job.ledger.note(&text, state::OFF, groups)?;
+            job.ledger.note(&text, state::StoredFault::off(), groups)?;
             powered(job, member, Power::Stop, scope).await?;
             recreation::begin(job, member, true, false)?;
         }

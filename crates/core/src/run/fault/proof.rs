@@ -58,12 +58,12 @@ impl FaultTarget<'_> {
         } = self.machine;
         let name = &member.instance.name;
         // Only faults that commands set are stored with their tag.
-        let has_tag = |entry: &LedgerEntry| !self.tag.is_empty() && entry.tag == self.tag;
+        let has_tag = |entry: &LedgerEntry| !self.tag.is_empty() && entry.tag() == self.tag;
         if !self.may_restart || job.ledger.deferred(name).iter().any(has_tag) {
             return None;
         }
         let is_own = |entry: &LedgerEntry| {
-            entry.step == self.text && entry.concerns(name) && entry.tag == self.tag
+            entry.step == self.text && entry.concerns(name) && entry.tag() == self.tag
         };
         let broken = job.ledger.broken().into_iter().find(is_own);
         let recorded = broken.and_then(|it| job.recorder.step_of(&it));
@@ -95,7 +95,7 @@ async fn confirm(job: &Job<'_>, broken: &LedgerEntry, scope: &Scope) {
     let Some(member) = running.next().and_then(|it| job.members.named(it)) else {
         return;
     };
-    let target = FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+    let target = FaultTarget::new(Machine::new(job, member, scope), &broken.step, broken.tag());
     let confirming = scope.limit(&broken.step, broken.fault.confirm(&target));
     if !matches!(
         tokio::time::timeout(CONFIRM_LIMIT, confirming).await,

@@ -10,6 +10,7 @@ use super::report::report_healed;
 use super::requested::RequestedFaults;
 use super::sites;
 use crate::event::Cause;
+use crate::matrix::Action;
 use crate::matrix::actions::Form;
 use crate::outcome::Failure;
 use crate::run::actions::action::action_of_fault;
@@ -52,7 +53,7 @@ pub(in crate::run) fn begin(
         requested.add_recreated(&member.instance.name);
     }
     let mut state = member.state();
-    let created = job.task.table.create.form.word;
+    let created = Action::create().form.word;
     if drops_anonymous_volumes {
         state.set(NEEDS_MACHINE, WITHOUT_ANONYMOUS_VOLUMES);
     } else {
@@ -121,7 +122,7 @@ async fn end_old_faults(job: &Job<'_>, member: &Member, scope: &Scope) -> Result
 }
 
 async fn provision(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    let creation = Work::of(job.task.table.create.clone(), &member.instance, job.task);
+    let creation = Work::of(Action::create(), &member.instance, job.task);
     hooks::run(job, member, &creation, "post", scope).await?;
     let last_action = member.state().str(NEEDS_SETUP).and_then(Form::named);
     let converges = list_converges(job, member, last_action);
@@ -156,11 +157,7 @@ pub(in crate::run) fn list_converges(
         ..Work::step(step, instance, job.task)
     }));
     if converges.is_empty() && last_action.provisions {
-        converges.push(Work::of(
-            job.task.table.converge.clone(),
-            instance,
-            job.task,
-        ));
+        converges.push(Work::of(Action::converge(), instance, job.task));
     }
     // The driver of a service has already applied its own updates.
     converges.retain(|it| {

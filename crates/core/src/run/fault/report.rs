@@ -3,7 +3,6 @@
 use tokio::time::Instant;
 
 use crate::event::{EventKind, Place};
-use crate::plan::Persistence;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::entry::LedgerEntry;
@@ -17,7 +16,7 @@ pub(super) async fn report_set(
 ) {
     let took = started.elapsed();
     checkpoints::delimit_fault(job).await;
-    checkpoints::fault_set(job, broken, Persistence::Lasting, &scope.step);
+    checkpoints::fault_set(job, broken, &scope.step);
     job.send(EventKind::FaultSet {
         place: place_of(job, broken, scope),
         fault: broken.id,

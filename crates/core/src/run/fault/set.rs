@@ -22,7 +22,7 @@ use crate::run::monitor::checkpoints;
 use crate::run::monitor::checkpoints::Intervention;
 use crate::run::releases::updates::sort_into_waves;
 use crate::run::services::faults::affected_groups;
-use crate::state::{Impact, Site};
+use crate::state::{Impact, Site, StoredFault};
 use crate::timeline::members::Means;
 
 /// Returns the numbers of the entries that stay in the ledger.
@@ -100,7 +100,7 @@ async fn set_on_member(
         set_or_roll_back(fault, target, &broken).await?;
         report_set(job, &broken, started, scope).await;
     } else {
-        checkpoints::fault_set(job, &broken, fault.persistence(), &scope.step);
+        checkpoints::fault_set(job, &broken, &scope.step);
         set_or_roll_back(fault, target, &broken).await?;
     }
     if fault.impact() == Impact::Off {
@@ -126,8 +126,10 @@ async fn store(fault: &dyn Fault, target: &FaultTarget<'_>) -> Result<LedgerEntr
     } else {
         None
     };
-    let (damage, groups) = (fault.to_stored(target.tag), names(&[vec![member]]));
-    Ok(job.ledger.note(target.text, damage, groups)?)
+    let stored = StoredFault::new(fault, target.tag);
+    Ok(job
+        .ledger
+        .note(target.text, stored, names(&[vec![member]]))?)
 }
 
 async fn set_or_roll_back(

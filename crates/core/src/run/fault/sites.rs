@@ -25,7 +25,7 @@ pub(super) async fn undo(
     let started = Instant::now();
     if let Some(member) = broken.instances().find_map(|name| job.members.named(name)) {
         let mut target =
-            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+            FaultTarget::new(Machine::new(job, member, scope), &broken.step, broken.tag());
         target.may_restart = may_restart;
         let uses_commands = broken.fault.uses_commands();
         // A driver gets the combination of the faults in force, which must not include this one.
@@ -52,7 +52,7 @@ pub(super) async fn notify_of_boot(
     for broken in job.ledger.in_force() {
         if broken.concerns(&member.instance.name) {
             let target =
-                FaultTarget::new(Machine::new(job, member, scope), &broken.step, &broken.tag);
+                FaultTarget::new(Machine::new(job, member, scope), &broken.step, broken.tag());
             broken.fault.after_boot(&target).await?;
         }
     }
@@ -84,15 +84,19 @@ pub(in crate::run) async fn abandon(job: &Job<'_>, member: &Member, scope: &Scop
     let answers = member.lives() && job.ledger.silenced(&member.instance.name).is_none();
     for broken in at(job, member, if answers { &all } else { &all[..1] }) {
         if let Err(failure) = Box::pin(undo(job, &broken, false, scope)).await
-            && let Some(undo) = broken.undo_command()
+            && broken.fault.uses_commands()
         {
+            let undo = broken.fault.undo_command();
+            let undo = undo
+                .map(|command| format!(" Its undo is `{command}`."))
+                .unwrap_or_default();
             let consequence = if broken.outlives_members() {
                 "stays on the record"
             } else {
                 "is forgotten with the member"
             };
             job.warn(&format!(
-                "`{}` could not be undone, and {consequence}. Its undo is `{undo}`. {}",
+                "`{}` could not be undone, and {consequence}.{undo} {}",
                 broken.step, failure.message
             ))
             .await;

@@ -7,10 +7,9 @@ use futures::stream::FuturesUnordered;
 
 use super::member::Member;
 use crate::event::Cause;
-use crate::matrix::TimeLimit;
 use crate::matrix::actions::Form;
+use crate::matrix::{Step, TimeLimit};
 use crate::outcome::Failure;
-use crate::plan::tree::Step;
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -26,12 +25,12 @@ const STARTUP_TIME: Duration = Duration::from_secs(1);
 /// Runs the commands of `start`.
 pub(crate) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     let _changing = checkpoints::intervene(job, [member].into_iter());
-    let commands = job.task.services.start(&member.instance);
+    let commands = &member.instance.service.start;
     if commands.is_empty() || !is_installed(job, member) {
         return Ok(());
     }
     for step in commands {
-        let behavior = step.action.executor();
+        let behavior = step.behavior();
         let scope = &scope.within(step.options.limit.as_ref());
         let ran = scope
             .limit(&step.text, behavior.run(StepContext { job, step, scope }))
@@ -48,10 +47,11 @@ pub(crate) async fn start_unless_running(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let service = &member.instance.service;
-    let Some(step) = job
-        .task
-        .services
-        .ready(&member.instance)
+    let Some(step) = member
+        .instance
+        .service
+        .ready
+        .as_ref()
         .filter(|_| !service.start.is_empty())
     else {
         return start(job, member, scope).await;
@@ -62,7 +62,7 @@ pub(crate) async fn start_unless_running(
         step,
         scope: &brief,
     };
-    if step.action.executor().run(cx).await.is_ok() {
+    if step.behavior().run(cx).await.is_ok() {
         return Ok(());
     }
     match start(job, member, scope).await {
@@ -75,7 +75,7 @@ pub(crate) async fn start_unless_running(
 /// Waits until `ready` holds, unless the member is off or paused.
 pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     Box::pin(track_kept_policy(job, member)).await;
-    let Some(step) = job.task.services.ready(&member.instance) else {
+    let Some(step) = member.instance.service.ready.as_ref() else {
         return Ok(());
     };
     if !is_installed(job, member) || job.ledger.is_down(&member.instance.name) {
@@ -88,7 +88,7 @@ pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
         step,
         scope: &scope,
     };
-    let waited = step.action.executor().run(cx).await;
+    let waited = step.behavior().run(cx).await;
     waited.map_err(|failure| no_recovery(failure, step, member))?;
     checkpoints::ready_has_held(job, member);
     observe(

@@ -13,9 +13,8 @@ use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
 use super::state::{Depth, Faults, READ_LIMIT};
 use super::units::read_units;
-use crate::matrix::Kind;
+use crate::matrix::{Kind, Step, StepNode};
 use crate::outcome::Failure;
-use crate::plan::tree::{Step, StepNode};
 use crate::plan::{Command, DestroyPolicy, Persistence, Request, Subject};
 use crate::run::api::traits::Fault;
 use crate::run::engine::context::quiet_context;
@@ -117,10 +116,11 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     print_logs_for_exploration(job).boxed().await;
     // The driver has waited for the health of its services.
     for member in job.members.living().filter(|it| is_service(job, it)) {
-        if job
-            .task
-            .services
-            .ready(&member.instance)
+        if member
+            .instance
+            .service
+            .ready
+            .as_ref()
             .is_some_and(|it| it.behavior().asks_driver())
         {
             record_ready(job, member);
@@ -305,11 +305,12 @@ pub(crate) fn step_passed(job: &Job<'_>, step: &Step) {
             .member(&member.instance.name)
             .created_at = job.clock.now();
     }
-    if job
-        .task
-        .services
-        .ready(&member.instance)
-        .is_some_and(|ready| ready.released.action == step.released.action)
+    if member
+        .instance
+        .service
+        .ready
+        .as_ref()
+        .is_some_and(|ready| ready.behavior().to_json() == step.behavior().to_json())
     {
         record_ready(job, member);
     }
@@ -332,13 +333,7 @@ pub(crate) async fn delimit_fault(job: &Job<'_>) {
     job.monitor.read(Depth::Period, FAULT_DELAY).await;
 }
 
-/// `broken` does not show its `persistence`: a reboot is stored as a member that is off.
-pub(crate) fn fault_set(
-    job: &Job<'_>,
-    broken: &LedgerEntry,
-    persistence: Persistence,
-    step: &[usize],
-) {
+pub(crate) fn fault_set(job: &Job<'_>, broken: &LedgerEntry, step: &[usize]) {
     let fault = &broken.fault;
     let mut tracks = job.monitor.tracks();
     tracks.faults = Faults::Certain;
@@ -352,10 +347,10 @@ pub(crate) fn fault_set(
         _ => FaultClass::Network,
     };
     let properties = FaultProperties {
-        word: fault.to_planned().word().into(),
+        word: fault.word().into(),
         freezes: fault.freezes(),
         is_silent: broken.impact().is_power() || effect.is_cut,
-        is_momentary: persistence == Persistence::Momentary,
+        is_momentary: fault.persistence() == Persistence::Momentary,
         is_one_way: fault.is_one_way(),
         is_tcp_only: effect.filter_action() == Some(Effect::Reset),
         percent: effect.chance(),

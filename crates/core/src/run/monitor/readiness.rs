@@ -1,13 +1,13 @@
 //! Asks again the `ready` of the members for which it has held.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::wording;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep};
 
-use crate::matrix::TimeLimit;
-use crate::plan::tree::Step;
+use crate::matrix::{Step, TimeLimit};
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -54,7 +54,7 @@ fn record_not_ready(job: &Job<'_>, member: &Member, is_final: bool) {
 }
 
 /// The running members whose `ready` has held, and can stop holding: a line stays in its log.
-fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
+fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Arc<Step>)> {
     // After the exit of a service, each wait fails with that exit.
     if job.services.check_exits().is_err() {
         return Vec::new();
@@ -63,7 +63,7 @@ fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
     let candidates = job.members.living().filter_map(|member| {
         let (name, ready) = (
             &member.instance.name,
-            job.task.services.ready(&member.instance)?,
+            member.instance.service.ready.as_ref()?,
         );
         let track = tracks.members.get(name)?;
         let can_answer = track.is_running() && !job.ledger.is_down(name);
@@ -77,7 +77,7 @@ fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
 
 /// The candidates to probe after a step. An experiment ends with a wait for all members, and each further
 /// probe would start a process in every container.
-fn list_unconfirmed<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
+fn list_unconfirmed<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Arc<Step>)> {
     let mut candidates = list_candidates(job);
     let last_start = job.monitor.tracks().step_starts.last().copied();
     if let Some((step_began, _)) = last_start.filter(|_| job.run.control.is_exploration()) {
@@ -91,12 +91,11 @@ fn list_unconfirmed<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
 }
 
 /// One probe. It is no evidence for the verdict.
-async fn holds(job: &Job<'_>, step: &Step, limit: Duration) -> bool {
+async fn holds(job: &Job<'_>, step: &Arc<Step>, limit: Duration) -> bool {
     let mut scope =
         Scope::new(&job.run.stop.soon).within(Some(&TimeLimit::new(limit, "that of one probe")));
     scope.is_single_probe = true;
-    step.action
-        .executor()
+    step.behavior()
         .run(StepContext {
             job,
             step,
@@ -106,7 +105,7 @@ async fn holds(job: &Job<'_>, step: &Step, limit: Duration) -> bool {
         .is_ok()
 }
 
-async fn probe(job: &Job<'_>, (member, ready): (&Member, &Step)) {
+async fn probe(job: &Job<'_>, (member, ready): (&Member, &Arc<Step>)) {
     let began = job.clock.now();
     if !holds(job, ready, QUICK_LIMIT).await {
         return record_not_ready(job, member, false);
@@ -168,7 +167,7 @@ pub(super) async fn probe_at_end(job: &Job<'_>) {
         .await;
 }
 
-async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Step)) {
+async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Arc<Step>)) {
     let timeout = ready
         .options
         .limit

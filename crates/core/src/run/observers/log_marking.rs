@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 
 use super::log_marks::Marks;
-use crate::plan::tree::{Step, each};
+use crate::matrix::{Step, each};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -70,7 +70,7 @@ fn find_awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
             );
         }
     };
-    if let Some(ready) = job.task.services.ready(&member.instance) {
+    if let Some(ready) = member.instance.service.ready.as_ref() {
         add_file(ready);
     }
     for node in job.task.cluster.iter().flat_map(|cluster| &cluster.steps) {

@@ -1,10 +1,12 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
+use std::sync::Arc;
+
 use super::properties::describe_check;
 use crate::event::Cause;
 use crate::matrix::actions::Effect;
+use crate::matrix::{Action, Step};
 use crate::outcome::{Failure, FailureKind};
-use crate::plan::tree::{Action, Step};
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -16,7 +18,7 @@ use crate::verdict::rules::{Timing, Viewpoint};
 /// Records one attempt of a check that began at `began`. Heartbeats and workloads record their own.
 pub(crate) fn observe_check(
     job: &Job<'_>,
-    step: &Step,
+    step: &Arc<Step>,
     scope: &Scope,
     began: u64,
     result: &Result<(), Failure>,
@@ -29,10 +31,7 @@ pub(crate) fn observe_check(
     } else {
         Timing::Once
     };
-    let viewpoint = step
-        .action
-        .executor()
-        .viewpoint(StepContext { job, step, scope });
+    let viewpoint = step.behavior().viewpoint(StepContext { job, step, scope });
     observe(job, scope, (viewpoint, timing), began, result);
 }
 

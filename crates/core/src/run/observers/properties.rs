@@ -3,7 +3,8 @@
 use std::hash::BuildHasher;
 
 use crate::expression::{Names, peers};
-use crate::plan::tree::StepNode;
+use crate::matrix::StepNode;
+use crate::plan::fingerprint::describe_keys;
 use crate::run::engine::job::Job;
 use crate::timeline::checks::CheckProperties;
 
@@ -23,7 +24,7 @@ pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
     let instance = job.of_step(step).ok().map(|it| it.instance.for_step(step));
     let (question, demand) = (
         behavior.question(instance.as_ref()),
-        format!("{:?}", (&step.released.action, &step.overrides)),
+        describe_keys(step).to_string(),
     );
     let variables = behavior
         .command()

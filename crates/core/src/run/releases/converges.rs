@@ -11,8 +11,8 @@ use futures::FutureExt;
 use super::members::{find_checkout, read_release, store_release};
 use crate::event::Cause;
 use crate::matrix::actions::Form;
+use crate::matrix::{Action, StepNode};
 use crate::outcome::Failure;
-use crate::plan::tree::StepNode;
 use crate::run::actions::action::action_of_fault;
 use crate::run::engine::group::with_batches;
 use crate::run::engine::job::Job;
@@ -126,7 +126,7 @@ fn list_work(job: &Job<'_>, member: &Member) -> Vec<Work> {
     let last_action = member.last_action().and_then(|word| Form::named(&word));
     let mut converges = list_converges(job, member, last_action);
     if converges.is_empty() && !is_service(job, member) {
-        let action = job.task.table.converge.clone();
+        let action = Action::converge();
         converges.push(Work::of(action, &member.instance, job.task));
     }
     converges
@@ -139,7 +139,7 @@ fn find_place(job: &Job<'_>, work: &Work) -> Vec<usize> {
         return place;
     };
     cluster.visit_nodes(&mut |path, node| {
-        if matches!(node, StepNode::Step(step) if Arc::ptr_eq(&step.released, own)) {
+        if matches!(node, StepNode::Step(step) if Arc::ptr_eq(step, own)) {
             place = path.into();
         }
     });

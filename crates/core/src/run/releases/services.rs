@@ -9,8 +9,8 @@ use banquet_sdk::{Context, ErrorKind, Power, State};
 use super::members::store_release;
 use super::updates::find_driver;
 use crate::event::Cause;
+use crate::matrix::Action;
 use crate::outcome::Failure;
-use crate::plan::tree::Action;
 use crate::run::actions::action::action_of_fault;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::engine::context::driver_context;
@@ -273,10 +273,10 @@ impl<'a> ServiceMove<'a> {
         }
         let _settled = job.membership.write().await;
         for member in added {
-            self.act(member, &job.task.table.create).await?;
+            self.act(member, &Action::create()).await?;
         }
         for member in &self.removed {
-            self.act(member, &job.task.table.destroy).await?;
+            self.act(member, &Action::destroy()).await?;
             job.converges.forget(&member.instance.suite);
             job.services.set_updating(&member.instance.suite, false);
             lost(job, member, scope).await?;

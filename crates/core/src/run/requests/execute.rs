@@ -8,10 +8,9 @@ use tokio_util::sync::CancellationToken;
 use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
 use crate::config::Config;
 use crate::event::{self, Cause, EventKind};
-use crate::matrix::{self, read_single_step};
+use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
 use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
-use crate::plan::tree::{Cluster, Step, StepNode, each};
 use crate::plan::{Facts, Planner};
 use crate::run::engine::job::Job;
 use crate::run::engine::node::RunNode;
@@ -69,7 +68,7 @@ impl<'a> Requester<'a> {
         let (registry, secrets) = (self.job.registry(), &self.job.run.sink.secrets);
         let node =
             match read_single_step(&request.step, self.cluster, self.config, registry, secrets) {
-                Ok(node) => (self.cluster.table.read_node)(&node),
+                Ok(node) => node,
                 Err(error) => {
                     let messages =
                         Vec::from_iter(error.problems.iter().map(|it| it.message.as_str()));
@@ -171,10 +170,7 @@ impl<'a> Requester<'a> {
             registry: &kitchen.registry,
             facts: &Facts::default(),
         };
-        let obstacles = planner
-            .single_step(self.cluster, node.clone())
-            .released
-            .obstacles;
+        let obstacles = planner.single_step(self.cluster, node.clone()).obstacles;
         obstacles.into_iter().next().map(|obstacle| Failure {
             hints: obstacle.hints,
             ..Failure::new(Cause::Config, obstacle.message)
@@ -215,7 +211,7 @@ impl<'a> Requester<'a> {
             self.job.marks().touch()?;
         }
         // Reports show the child's failure as allowed: the result of its parent decides.
-        let child = (self.cluster.table.read_node)(&allow_failure(node.to_released()));
+        let child = allow_failure(node.clone());
         let outcome = self.faults.track(self.job.node(&child, scope)).await;
         scope
             .cancel
@@ -252,10 +248,10 @@ impl<'a> Requester<'a> {
     }
 }
 
-fn allow_failure(mut node: matrix::StepNode) -> matrix::StepNode {
+fn allow_failure(mut node: StepNode) -> StepNode {
     match &mut node {
-        matrix::StepNode::Step(step) => Arc::make_mut(step).options.allow_failure = true,
-        matrix::StepNode::Block(block) => Arc::make_mut(block).options.allow_failure = true,
+        StepNode::Step(step) => Arc::make_mut(step).options.allow_failure = true,
+        StepNode::Block(block) => Arc::make_mut(block).options.allow_failure = true,
     }
     node
 }

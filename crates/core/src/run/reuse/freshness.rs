@@ -11,7 +11,7 @@ use crate::event::Cause;
 use crate::matrix::{Cluster, StepNode};
 use crate::outcome::Failure;
 use crate::plan::Subject;
-use crate::reuse::{FailedRun, Files, Marks, Stage, stages};
+use crate::reuse::{FailedRun, Files, Marks, Stage, is_step_text, stages};
 use crate::run::engine::job::Job;
 use crate::state::{ClusterRecord, Format};
 use crate::verdict::rules::Fact;
@@ -19,6 +19,8 @@ use crate::verdict::rules::Fact;
 /// The hashes of the inputs of each numbered step that has passed on the machines that are kept.
 #[derive(Serialize, Deserialize)]
 struct ResumeInputs {
+    #[serde(default, skip_serializing)]
+    format: u32,
     key: [u8; 32],
     steps: BTreeMap<usize, BTreeMap<String, String>>,
 }
@@ -29,7 +31,14 @@ impl ResumeInputs {
     }
 
     fn read(job: &Job<'_>, cluster: &Cluster) -> Option<Self> {
-        Format::RESUME_INPUTS.read_json(&Self::path(job, cluster))
+        let mut inputs: Self = Format::RESUME_INPUTS.read_json(&Self::path(job, cluster))?;
+        // Format 1 hashed the text of steps in another form. Its hashes of files and settings still hold.
+        if inputs.format < 2 {
+            for hashes in inputs.steps.values_mut() {
+                hashes.retain(|name, _| !is_step_text(name));
+            }
+        }
+        Some(inputs)
     }
 }
 
@@ -70,6 +79,7 @@ pub(crate) fn find_changed_inputs(job: &Job<'_>, first_step: usize) {
         };
         if let Some(input) = hashes
             .keys()
+            .filter(|name| !is_step_text(name))
             .chain(old.keys())
             .find(|name| hashes.get(*name) != old.get(*name))
         {
@@ -92,6 +102,7 @@ pub(crate) fn store_resume_inputs(job: &Job<'_>, passed: &[usize]) -> io::Result
         return Ok(());
     }
     let mut inputs = ResumeInputs::read(job, cluster).unwrap_or_else(|| ResumeInputs {
+        format: Format::RESUME_INPUTS.version,
         key: rand::random(),
         steps: BTreeMap::new(),
     });

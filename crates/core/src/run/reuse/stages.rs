@@ -10,10 +10,9 @@ use tokio::time::{Instant, sleep};
 
 use super::running::running;
 use crate::event::{Cause, EventKind, Outcome};
-use crate::matrix::TimeLimit;
+use crate::matrix::{StepNode, TimeLimit};
 use crate::outcome::Failure;
 use crate::plan::title::title;
-use crate::plan::tree::StepNode;
 use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Running, Stage, Start};
 use crate::run::actions::snapshot;
 use crate::run::engine::job::Job;
@@ -327,7 +326,7 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
         if scope.step.is_empty() {
             job.send(EventKind::ActionFinished {
                 place,
-                action: step.action.kind,
+                action: step.action.form.kind(),
                 outcome,
                 duration,
             })
@@ -345,7 +344,7 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
     }
     job.report_step_start(&place, &title, 1).await;
     if let StepNode::Block(block) = node {
-        for (inner, number) in block.shape.children.iter().zip(1..) {
+        for (inner, number) in block.children.iter().zip(1..) {
             Box::pin(replay(job, inner, done, &scope.at(number))).await;
         }
     }

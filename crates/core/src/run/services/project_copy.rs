@@ -9,9 +9,9 @@ use banquet_sdk::project_copy::{
 
 use super::health::service_driver;
 use crate::event::Cause;
+use crate::matrix::each;
 use crate::outcome::Failure;
-use crate::plan::Command;
-use crate::plan::tree::{Item, each};
+use crate::plan::{Command, Item};
 use crate::run::engine::context::{driver_context, quiet_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

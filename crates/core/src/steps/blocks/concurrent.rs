@@ -1,9 +1,9 @@
 //! `concurrent`.
 
 use crate::config::{Map, Node};
-use crate::matrix::Shape;
 use crate::step::*;
 
+#[derive(Clone, Serialize)]
 pub(crate) struct Concurrent;
 
 impl DeclareBlock for Concurrent {
@@ -33,9 +33,7 @@ impl DeclareBlock for Concurrent {
             );
         }
         let steps = reader.steps_at("concurrent", map, node)?;
-        let content = Content::new(steps, |content, cast| {
-            Shape::Concurrent(Parsed::resolve_all(&content.children, cast))
-        });
+        let content = Content::of_block(Self, steps);
         reader.whole(map, node, &["concurrent"], content)
     }
 }

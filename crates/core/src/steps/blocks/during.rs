@@ -1,16 +1,19 @@
 //! `during`: steps in the background of others. The main steps begin when the faults beside them are
 //! in force, and are cancelled if the background fails.
 
+use std::sync::Arc;
+
 use banquet_sdk_tools::tasks::join_all;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::concurrent::Concurrent;
 use super::sequence::Sequence;
 use crate::config::{Map, Node};
-use crate::matrix::Shape;
 use crate::plan::title::title;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct During {
     pub background_count: usize,
 }
@@ -49,9 +52,11 @@ impl DeclareBlock for During {
         let mut children = beside?;
         let count = children.len();
         children.extend(steps);
-        let content = Content::new(children, move |content, cast| Shape::During {
-            beside: Parsed::resolve_all(&content.children[..count], cast),
-            steps: Parsed::resolve_all(&content.children[count..], cast),
+        let content = Content::new(children, move |content, cast| {
+            let mut children = Parsed::resolve_all(&content.children[..count], cast);
+            let background_count = children.len();
+            children.extend(Parsed::resolve_all(&content.children[count..], cast));
+            Block::new(Self { background_count }, children)
         });
         reader.whole(map, node, &["during", "steps"], content)
     }
@@ -72,6 +77,19 @@ impl DescribeBlock for During {
 
 #[async_trait]
 impl ExecuteBlock for During {
+    fn keep_children(&self, kept: &[Option<StepNode>]) -> Option<Remainder> {
+        let (beside, steps) = kept.split_at(self.background_count);
+        let background_count = beside.iter().flatten().count();
+        Some(if background_count == 0 {
+            (&Sequence::FORM, Arc::new(Sequence))
+        } else if steps.iter().all(Option::is_none) {
+            // Nothing ends the background any more, so it runs to its own end.
+            (&Concurrent::FORM, Arc::new(Concurrent))
+        } else {
+            (&Self::FORM, Arc::new(Self { background_count }))
+        })
+    }
+
     async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
         let BlockContext { run, scope, .. } = cx;
         let (beside, steps) = cx.steps.split_at(self.background_count);
@@ -183,10 +201,10 @@ fn sets_fault(step: &Step) -> bool {
 fn is_awaited(node: &StepNode) -> bool {
     match node {
         StepNode::Step(step) => step.form().signals_start,
-        StepNode::Block(block) if block.shape.form.starts_all_at_once() => {
-            block.shape.children.iter().any(is_awaited)
+        StepNode::Block(block) if block.form.starts_all_at_once() => {
+            block.children.iter().any(is_awaited)
         }
-        StepNode::Block(block) => block.shape.children.first().is_some_and(is_awaited),
+        StepNode::Block(block) => block.children.first().is_some_and(is_awaited),
     }
 }
 

@@ -2,12 +2,10 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
 use crate::config::{Map, Node};
 use crate::step::*;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize)]
 pub(crate) struct Paced {
     rest: Duration,
 }
@@ -30,7 +28,7 @@ impl DeclareBlock for Paced {
         let steps = reader.steps_at("paced", map, node)?;
         let mut fields = Fields::new(map, Self::FORM.block_keys, reader.sources, reader.problems);
         let rest = fields.duration("rest").unwrap_or(Duration::from_secs(1));
-        let content = Content::of_block(&Self { rest }, steps);
+        let content = Content::of_block(Self { rest }, steps);
         reader.whole(map, node, &["paced", "rest"], content)
     }
 }

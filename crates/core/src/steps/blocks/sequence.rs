@@ -1,9 +1,9 @@
 //! `steps`.
 
 use crate::config::{Map, Node};
-use crate::matrix::Shape;
 use crate::step::*;
 
+#[derive(Clone, Serialize)]
 pub(crate) struct Sequence;
 
 impl DeclareBlock for Sequence {
@@ -20,9 +20,7 @@ impl DeclareBlock for Sequence {
 
     fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
         let steps = reader.steps_at("steps", map, node)?;
-        let content = Content::new(steps, |content, cast| {
-            Shape::Sequence(Parsed::resolve_all(&content.children, cast))
-        });
+        let content = Content::of_block(Self, steps);
         // With `during` among the known keys, a misspelling of it gets a hint.
         reader.whole(map, node, &["during", "steps"], content)
     }

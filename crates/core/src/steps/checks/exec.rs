@@ -7,16 +7,14 @@ use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::{stop_on_error, stop_on_error_or_false};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
-use super::expectation::{EXPECT, ExpectedOutput, list_texts, read_expect, review_expect};
-use super::forbidden::Forbidden;
-use crate::matrix::Expect;
+use super::expectation::{EXPECT, Expect, ExpectedOutput, list_texts, read_expect, review_expect};
 use crate::step::*;
 
+#[derive(Default, Serialize)]
 pub(crate) struct Exec {
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub expect: Expect,
-    pub forbidden: Forbidden,
 }
 
 impl Declare for Exec {
@@ -38,14 +36,10 @@ impl Declare for Exec {
     };
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let command = read_command(draft.word, fields)?;
-        let environment = read_environment(fields);
-        let (expect, forbidden) = read_expect(fields);
         Ok(Self {
-            command,
-            environment,
-            expect,
-            forbidden,
+            command: read_command(draft.word, fields)?,
+            environment: read_environment(fields),
+            expect: read_expect(fields),
         })
     }
 }
@@ -66,13 +60,13 @@ impl Describe for Exec {
     fn command(&self) -> Option<UserCommand<'_>> {
         Some(UserCommand {
             environment: Some(&self.environment),
-            expected: list_texts(&self.expect, &self.forbidden),
+            expected: list_texts(&self.expect),
             ..UserCommand::new(&self.command)
         })
     }
 
     fn has_expectation(&self) -> bool {
-        self.expect != Expect::default() || self.forbidden != Forbidden::default()
+        self.expect != Expect::default()
     }
 
     fn review(&self, step: &Step, path: &[usize], _: &mut HashSet<String>) -> Option<WeakPass> {
@@ -101,7 +95,7 @@ impl Execute for Exec {
             };
             line = make_strict(&line, context.shell(), &context.environment);
         }
-        let output = ExpectedOutput::new(cx, &self.expect, &self.forbidden, &*context.output)?;
+        let output = ExpectedOutput::new(cx, &self.expect, &*context.output)?;
         let exec = banquet_sdk::Exec::new(line).env(&context.environment);
         let status = connection.exec(&exec, &output).await?;
         scope.capture(Some(status.0), "");

@@ -1,11 +1,10 @@
 //! `exists`: checks that a member has a file.
 
 use banquet_sdk_tools::shell::Commands;
-use serde::{Deserialize, Serialize};
 
 use crate::step::*;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 pub(crate) struct Exists {
     path: String,
 }

@@ -9,7 +9,6 @@ use banquet_sdk_tools::tool::shorten_line;
 use super::forbidden::{Forbidden, Found, Search};
 use super::http::pattern_of_step;
 use crate::config::Value;
-use crate::matrix::Expect;
 use crate::step::*;
 
 pub(super) const EXPECT: Key = key! {
@@ -28,8 +27,21 @@ pub(super) const EXPECT: Key = key! {
     })]), default "0"
 };
 
-pub(super) fn read_expect(fields: &mut Fields<'_, '_>) -> (Expect, Forbidden) {
-    let (mut expect, mut forbidden) = (Expect::default(), Forbidden::default());
+/// What must come of a command.
+#[derive(Default, PartialEq, Serialize)]
+pub(crate) struct Expect {
+    /// The exit code with which the command must end.
+    pub exit_code: i32,
+    /// Standard output contains this; may hold expressions.
+    pub contains: Option<String>,
+    /// Standard output matches this regular expression.
+    pub matches: Option<String>,
+    #[serde(flatten)]
+    pub forbidden: Forbidden,
+}
+
+pub(super) fn read_expect(fields: &mut Fields<'_, '_>) -> Expect {
+    let mut expect = Expect::default();
     match fields.take("expect").map(|node| &node.value) {
         None => {}
         Some(Value::Scalar(_)) => expect.exit_code = fields.number("expect").unwrap_or_default(),
@@ -38,20 +50,20 @@ pub(super) fn read_expect(fields: &mut Fields<'_, '_>) -> (Expect, Forbidden) {
                 expect.exit_code = inner.number("exit_code").unwrap_or_default();
                 expect.contains = inner.text("contains");
                 expect.matches = inner.pattern("matches");
-                forbidden.not_contains = inner.text("not_contains");
-                forbidden.not_matches = inner.pattern("not_matches");
+                expect.forbidden.not_contains = inner.text("not_contains");
+                expect.forbidden.not_matches = inner.pattern("not_matches");
                 inner.finish("`expect`");
             }
         }
     }
-    (expect, forbidden)
+    expect
 }
 
 /// The texts that can have expressions.
-pub(super) fn list_texts<'a>(expect: &'a Expect, forbidden: &'a Forbidden) -> Vec<&'a str> {
+pub(super) fn list_texts(expect: &Expect) -> Vec<&str> {
     let expected = expect.contains.iter().chain(&expect.matches);
     expected
-        .chain(forbidden.texts())
+        .chain(expect.forbidden.texts())
         .map(String::as_str)
         .collect()
 }
@@ -81,13 +93,12 @@ impl<'a> ExpectedOutput<'a> {
     pub fn new(
         cx: StepContext<'_>,
         expect: &Expect,
-        forbidden: &Forbidden,
         shown: &'a dyn Output,
     ) -> Result<Self, Failure> {
         Ok(Self {
             shown,
             kept: Collect::default(),
-            search: Mutex::new(forbidden.start_search(cx)?),
+            search: Mutex::new(expect.forbidden.start_search(cx)?),
             exit_code: expect.exit_code,
             contains: expect.contains.as_ref().map(|text| cx.expand(text)),
             matches: expect.matches.as_ref().map(|text| cx.expand(text)),

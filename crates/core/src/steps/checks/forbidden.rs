@@ -3,7 +3,6 @@
 
 use banquet_sdk_tools::process::MAX_LINE;
 use regex::Regex;
-use serde::{Deserialize, Serialize};
 
 use super::http::pattern_of_step;
 use crate::step::*;
@@ -12,7 +11,7 @@ use crate::step::*;
 const OVERLAP: usize = 1 << 20;
 
 /// What the standard output must not have. Both may hold expressions.
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, PartialEq, Serialize)]
 pub(crate) struct Forbidden {
     pub not_contains: Option<String>,
     pub not_matches: Option<String>,

@@ -5,7 +5,6 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
-use serde::{Deserialize, Serialize};
 
 use super::https::{Encryption, Trust};
 use crate::plan::url::RequestUrl;

@@ -7,7 +7,6 @@ use std::sync::{Arc, OnceLock};
 use banquet_sdk::{PortStream, Result};
 use banquet_sdk_tools::http::Tls;
 use futures::{StreamExt, future};
-use serde::{Deserialize, Serialize};
 use tokio_util::io::{ReaderStream, StreamReader};
 
 use crate::plan::url::{RequestUrl, UrlError};
@@ -24,7 +23,7 @@ pub(super) const INSECURE: Key = key! {
 };
 
 /// The keys [`CA_FILE`] and [`INSECURE`] of a step.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Trust {
     pub ca_file: Option<String>,
     pub insecure: bool,

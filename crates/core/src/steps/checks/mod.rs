@@ -20,11 +20,11 @@ use crate::step::entry::steps;
 
 steps! {
     step exec::Exec;
+    step run::Run;
+    step wait::Wait;
     step heartbeat::HeartbeatStep;
     step probe::ProbeStep;
-    step run::Run;
     step sweep::SweepStep;
-    step wait::Wait;
     step workload::WorkloadStep;
     // The example in CONTRIBUTING.md.
     #[cfg(test)]

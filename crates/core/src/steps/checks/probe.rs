@@ -6,16 +6,13 @@ use std::time::Duration;
 use banquet_sdk::wording::time;
 use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::heartbeat::Record;
 use super::run::{Run, read_release};
 use crate::event::Sample;
-use crate::matrix::{self, Action};
-use crate::plan::tree::Cluster;
+use crate::matrix::{Action, Cluster};
 use crate::step::clock::micros;
-use crate::step::entry::EncodeStep;
 use crate::step::*;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::{Contract, READ, REPAIR_TIME, WRITE};
@@ -27,7 +24,7 @@ use crate::verdict::rules::steadiness::{Demands, Steadiness};
 const MAX_EXCUSES: u32 = 3;
 const SHOWN_LINES: usize = 5;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 pub(crate) struct ProbeStep {
     /// Without this and `work`, the check is the earlier verifies.
     command: Option<String>,
@@ -43,7 +40,7 @@ pub(crate) struct ProbeStep {
     is_throughout: bool,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 struct WorkCheck {
     contract: Contract,
     lag: Duration,
@@ -300,7 +297,7 @@ impl Execute for ProbeStep {
         let checks = self.list_checks(cx.step, cx.planned_cluster());
         checks
             .first()
-            .map(|step| step.action.executor().viewpoint(cx.for_step(step)))
+            .map(|step| step.behavior().viewpoint(cx.for_step(step)))
             .unwrap_or_else(|| cx.own_viewpoint())
     }
 }
@@ -311,32 +308,25 @@ impl ProbeStep {
         write.or(self.command.as_deref())
     }
 
-    fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Step> {
+    fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Arc<Step>> {
         let (Some(cluster), None) = (cluster, &self.work) else {
             return Vec::new();
         };
         let Some(command) = self.command.clone() else {
-            let is_own = |step: &Step| Arc::ptr_eq(&step.released, &own.released);
+            let is_own = |step: &Step| std::ptr::eq(step, own);
             let earlier = cluster.steps.iter().take_while(|node| !node.has(&is_own));
-            let verifies = cluster.lasting_verifies(earlier.count());
-            return verifies.into_iter().map(cluster.table.read_step).collect();
+            return cluster.lasting_verifies(earlier.count());
         };
-        let encoded = match own.suite {
-            Some(_) => Action::Exec {
-                command,
-                environment: Default::default(),
-                expect: Default::default(),
-            }
-            .into(),
-            None => Run::in_release(command, self.release.clone()).encode(),
+        let action = match own.suite {
+            Some(_) => Action::exec(command),
+            None => Action::new(Run::in_release(command, self.release.clone())),
         };
-        let check = encoded.into_step(String::new(), Default::default());
-        vec![(cluster.table.read_step)(Arc::new(matrix::Step {
-            action: check.action,
+        vec![Arc::new(Step {
+            action,
             options: Default::default(),
-            overrides: check.overrides,
-            ..matrix::Step::clone(own)
-        }))]
+            overrides: Default::default(),
+            ..own.clone()
+        })]
     }
 
     async fn repeat(
@@ -406,7 +396,7 @@ impl ProbeStep {
     async fn run_once(
         &self,
         cx: StepContext<'_>,
-        checks: &[Step],
+        checks: &[Arc<Step>],
         limit: Duration,
     ) -> Result<Option<FailedRun>, Failure> {
         let started = Instant::now();

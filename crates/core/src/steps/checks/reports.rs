@@ -4,12 +4,10 @@ use std::path::Path;
 
 use banquet_sdk::{CaseStatus, ErrorKind, TestCase};
 use banquet_sdk_tools::cases;
-use serde::{Deserialize, Serialize};
 
 use crate::step::*;
 
-#[derive(Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Default, PartialEq, Serialize)]
 pub(crate) struct Reports {
     pub junit: Vec<String>,
     pub tap: bool,

@@ -9,31 +9,21 @@ use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error;
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line};
-use serde::{Deserialize, Serialize};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
-use super::expectation::{EXPECT, ExpectedOutput, list_texts, read_expect, review_expect};
-use super::forbidden::Forbidden;
+use super::expectation::{EXPECT, Expect, ExpectedOutput, list_texts, read_expect, review_expect};
 use super::reports::Reports;
-use crate::matrix::Expect;
 use crate::step::*;
 
+#[derive(Default, Serialize)]
 pub(crate) struct Run {
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub cwd: Option<String>,
-    pub added: AddedKeys,
-}
-
-#[derive(Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct AddedKeys {
-    #[serde(flatten)]
-    reports: Reports,
+    pub reports: Reports,
     /// Empty for the working tree.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    release: Vec<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    expect: Option<(Expect, Forbidden)>,
+    pub release: Vec<String>,
+    pub expect: Option<Expect>,
 }
 
 /// The words of the release at `key`.
@@ -79,14 +69,12 @@ impl Declare for Run {
             command: read_command(draft.word, fields)?,
             cwd: fields.text("cwd"),
             environment: read_environment(fields),
-            added: AddedKeys {
-                reports: Reports {
-                    junit: fields.texts("junit").unwrap_or_default(),
-                    tap: fields.flag("tap"),
-                },
-                release: read_release(fields, "release"),
-                expect: Some(read_expect(fields)).filter(|expect| *expect != Default::default()),
+            reports: Reports {
+                junit: fields.texts("junit").unwrap_or_default(),
+                tap: fields.flag("tap"),
             },
+            release: read_release(fields, "release"),
+            expect: Some(read_expect(fields)).filter(|expect| *expect != Expect::default()),
         })
     }
 }
@@ -105,23 +93,20 @@ impl Describe for Run {
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        requirements.require_release(&self.added.release);
+        requirements.require_release(&self.release);
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        let expect = self.added.expect.iter();
         Some(UserCommand {
             environment: Some(&self.environment),
             cwd: self.cwd.as_deref(),
-            expected: expect
-                .flat_map(|(expect, forbidden)| list_texts(expect, forbidden))
-                .collect(),
+            expected: self.expect.iter().flat_map(list_texts).collect(),
             ..UserCommand::new(&self.command)
         })
     }
 
     fn has_expectation(&self) -> bool {
-        self.added.expect.is_some()
+        self.expect.is_some()
     }
 
     fn review(&self, step: &Step, path: &[usize], _: &mut HashSet<String>) -> Option<WeakPass> {
@@ -146,12 +131,8 @@ impl Run {
     pub fn in_release(command: String, release: Vec<String>) -> Self {
         Self {
             command,
-            environment: BTreeMap::new(),
-            cwd: None,
-            added: AddedKeys {
-                release,
-                ..AddedKeys::default()
-            },
+            release,
+            ..Self::default()
         }
     }
 
@@ -160,12 +141,8 @@ impl Run {
         workstation.forget_checkpoints()?;
         let command = cx.expand_command(&self.command)?;
         let (variables, project) = (workstation.variables(), workstation.project());
-        let AddedKeys {
-            reports,
-            release,
-            expect,
-        } = &self.added;
-        let release = workstation.locate_command(release, &command).await?;
+        let reports = &self.reports;
+        let release = workstation.locate_command(&self.release, &command).await?;
         let directory = self
             .cwd
             .as_ref()
@@ -183,9 +160,10 @@ impl Run {
         reports.remove_old(&directory)?;
         let watch: Watch<'_, String> = Watch::new(&output, cases::keep);
         let output: &dyn Output = if reports.tap { &watch } else { &output };
-        let expected = expect
+        let expected = self
+            .expect
             .as_ref()
-            .map(|(expect, forbidden)| ExpectedOutput::new(cx, expect, forbidden, output));
+            .map(|expect| ExpectedOutput::new(cx, expect, output));
         let exit = match expected.transpose()? {
             Some(expected) => {
                 let status = process::run(process, &Stdin::Empty, &expected).await;

@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
+use serde_json::{Value, json};
+
 use crate::matrix::OwnFault;
 use crate::outcome::FailureKind;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
 pub(crate) struct Custom {
     pub commands: Arc<OwnFault>,
 }
@@ -43,6 +47,20 @@ impl DescribeFault for Custom {
 
 #[async_trait]
 impl Fault for Custom {
+    fn word(&self) -> &str {
+        &self.commands.name
+    }
+
+    // The other commands may have secrets, and no later command needs them.
+    fn stored_keys(&self) -> Value {
+        let own = &self.commands;
+        json!({"name": own.name, "undo": own.undo, "local": own.local, "timeout": own.timeout})
+    }
+
+    fn undo_command(&self) -> Option<&str> {
+        Some(&self.commands.undo)
+    }
+
     fn bind(&self, machine: &Machine<'_>) -> Result<Option<Box<dyn Fault>>, Failure> {
         let (own, mut expressions) = (&*self.commands, machine.expressions());
         if own.local {

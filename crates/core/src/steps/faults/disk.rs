@@ -6,6 +6,7 @@ use banquet_sdk::{DiskErrors, DiskFault};
 use crate::step::*;
 use crate::timeline::Observed;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Disk {
     pub settings: DiskFault,
 }

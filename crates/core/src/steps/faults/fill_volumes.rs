@@ -1,7 +1,5 @@
 //! `fill-volumes`: the driver fills the volumes of a service, so this also ends while the service is down.
 
-use serde::{Deserialize, Serialize};
-
 use crate::step::*;
 use crate::steps::work::book::Entry;
 use crate::timeline::Observed;

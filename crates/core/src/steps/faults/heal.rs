@@ -2,6 +2,7 @@
 
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Heal;
 
 impl Declare for Heal {

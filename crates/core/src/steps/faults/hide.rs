@@ -1,7 +1,5 @@
 //! `hide`: a file disappears for a while.
 
-use serde::{Deserialize, Serialize};
-
 use crate::step::*;
 
 #[derive(Serialize, Deserialize)]

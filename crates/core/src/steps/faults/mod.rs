@@ -13,18 +13,19 @@ pub(crate) mod power;
 pub(crate) mod process;
 mod script;
 pub(crate) mod step;
+mod stored;
 pub(crate) mod stress;
 
 use crate::step::entry::steps;
 
 steps! {
+    step heal::Heal;
     fault clock::Clock;
-    fault custom::Custom;
-    fault disk::Disk;
     fault fill::Fill;
     fault fill_volumes::FillVolumes;
     fault stress::Stress;
-    step heal::Heal;
+    fault disk::Disk;
+    fault custom::Custom;
     // The example in CONTRIBUTING.md.
     #[cfg(test)]
     fault hide::Hide;

@@ -1,15 +1,45 @@
 //! The step that sets one fault, for a time or until something ends it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use serde::de::DeserializeOwned;
 
+use crate::matrix::Action;
+use crate::matrix::steps::declare::Parser;
+use crate::step::entry::{Entry, FaultReaders, read_stored};
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct FaultStep {
     pub fault: Box<dyn Fault>,
     /// The value of `for`.
     pub lasts: Option<Duration>,
+}
+
+impl Entry {
+    pub const fn fault<T, V>() -> Self
+    where
+        T: Declare<V> + Fault + DeserializeOwned,
+        V: Into<Box<dyn Fault>>,
+    {
+        Self {
+            form: &T::FORM,
+            parser: Parser::Step(|fields, draft| {
+                let fault: Box<dyn Fault> = T::read(fields, draft)?.into();
+                let lasts = fault.lasts().then(|| fields.span("for")).flatten();
+                Ok(Action {
+                    form: &T::FORM,
+                    behavior: Arc::new(FaultStep { fault, lasts }),
+                })
+            }),
+            fault: Some(FaultReaders {
+                from_file: |fields, draft| Ok(T::read(fields, draft)?.into()),
+                from_record: read_stored::<T>,
+            }),
+        }
+    }
 }
 
 impl Describe for FaultStep {
@@ -27,10 +57,7 @@ impl Describe for FaultStep {
             (_, Impact::Off) => ", until `start`",
             _ => ", until it is healed",
         };
-        vec![format!(
-            "{members}: {}{keys}{end}",
-            fault.to_planned().word()
-        )]
+        vec![format!("{members}: {}{keys}{end}", fault.word())]
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Approve {
     /// May be empty.
     pub question: String,

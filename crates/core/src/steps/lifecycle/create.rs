@@ -1,14 +1,13 @@
 //! `create`: the work of the driver, and the recovery of a machine that has come up broken.
 
 use banquet_sdk::{Power, State, wording};
-use serde::Deserialize;
 use serde_json::Value;
 
-use crate::plan::Subject;
-use crate::plan::tree::Task;
+use crate::plan::{Subject, Task};
 use crate::state::made_with;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Create;
 
 impl Declare for Create {
@@ -173,7 +172,7 @@ async fn reboot(machine: &Machine<'_>, state: &mut State, failure: Failure) -> R
 async fn report_retry(machine: &Machine<'_>, remedy: &str, failure: Failure) {
     let event = |place| EventKind::ActionRetried {
         place,
-        action: machine.work.action.kind,
+        action: machine.work.action.form.kind(),
         remedy: remedy.into(),
         failure: failure.into(),
     };

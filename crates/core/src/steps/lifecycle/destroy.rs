@@ -4,6 +4,7 @@ use banquet_sdk::State;
 
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Destroy;
 
 impl Declare for Destroy {

@@ -2,6 +2,7 @@
 
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Fetch {
     pub paths: Vec<String>,
 }

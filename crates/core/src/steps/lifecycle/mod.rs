@@ -17,16 +17,16 @@ pub(crate) mod verify;
 use crate::step::entry::steps;
 
 steps! {
-    step approve::Approve;
-    step converge::Converge;
     step create::Create;
-    step destroy::Destroy;
-    step fetch::Fetch;
-    step reinstall::Reinstall;
-    step restore::Restore;
+    step converge::Converge;
     step setup::Setup;
-    step sleep::Sleep;
-    step snapshot::Snapshot;
-    step upgrade::Upgrade;
     step verify::Verify;
+    step destroy::Destroy;
+    step upgrade::Upgrade;
+    step reinstall::Reinstall;
+    step snapshot::Snapshot;
+    step restore::Restore;
+    step fetch::Fetch;
+    step sleep::Sleep;
+    step approve::Approve;
 }

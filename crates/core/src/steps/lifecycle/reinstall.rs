@@ -3,6 +3,7 @@
 use super::create::Create;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Reinstall;
 
 impl Declare for Reinstall {

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use super::snapshot::read_name;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Restore {
     pub name: String,
 }

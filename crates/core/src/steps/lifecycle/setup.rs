@@ -5,6 +5,7 @@ use banquet_sdk::State;
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Setup;
 
 impl Declare for Setup {

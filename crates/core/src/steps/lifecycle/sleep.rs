@@ -6,6 +6,7 @@ use banquet_sdk::values::{ParseError, parse_duration};
 
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Sleep {
     pub length: Duration,
 }

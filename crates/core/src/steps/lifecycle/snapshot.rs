@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use crate::matrix::snapshot_name;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Snapshot {
     pub name: String,
 }

@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use banquet_sdk::releases::{DeployOptions, Release, TARGET_VARIABLE, WORKING_TREE};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::step::*;
 use crate::steps::checks::run::{Run, read_release};
 use crate::steps::faults::power::options::is_turned_off;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 pub(crate) struct Upgrade {
     /// Empty for the working tree.
     to: Vec<String>,

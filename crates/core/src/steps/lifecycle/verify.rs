@@ -9,6 +9,7 @@ use crate::step::*;
 use crate::steps::checks::reports::check_cases;
 use crate::timeline::Observed;
 
+#[derive(Serialize)]
 pub(crate) struct Verify;
 
 impl Declare for Verify {

@@ -6,7 +6,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{TestCluster, assert_planned, assert_refused};
-use crate::plan::{self, Command, Suspect};
+use crate::Suspect;
+use crate::plan::{self, Command};
 use crate::run::Outcome;
 
 const HIDE: &str = "{step: hide a, path: real-a}";

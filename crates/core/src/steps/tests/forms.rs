@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use crate::config::file_keys::{MULTISUITE, SUITE, TOP};
 use crate::config::key::Key;
-use crate::matrix::actions::{ACTIONS, ActionKind, Form};
+use crate::matrix::actions::Form;
 use crate::matrix::steps::OPTION_KEYS;
 use crate::matrix::tests::load;
 use crate::matrix::values::fields::Fields;
-use crate::matrix::{Action, Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
+use crate::matrix::{Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
 use crate::steps::faults::step::format_keys;
 
 const BASE: &str = "platforms: [{name: p}]\n\
@@ -29,12 +29,9 @@ fn lines() -> impl Iterator<Item = &'static Form> {
 }
 
 #[test]
-fn every_name_is_written_as_its_word() {
-    for form in &ACTIONS {
-        let kind: ActionKind = serde_json::from_value(form.word.into()).expect(form.word);
-        assert_eq!(kind.word(), form.word);
-        assert_eq!(serde_json::json!(kind), form.word);
-    }
+fn each_word_is_declared_once() {
+    let words: BTreeSet<_> = Form::all().map(|form| form.word).collect();
+    assert_eq!(words.len(), Form::all().count());
 }
 
 #[test]
@@ -155,12 +152,12 @@ fn is_taken(form: &Form, key: &str) -> bool {
 #[banquet_test_kit::needs("time")]
 #[test]
 fn the_reader_takes_from_a_step_the_keys_that_are_reported_and_no_others() {
-    let own = lines().flat_map(|form| form.keys);
-    let universe: BTreeSet<&str> = own.copied().chain(OPTIONS).chain(VERDICT_OPTIONS).collect();
+    let own = lines().flat_map(Form::keys);
+    let universe: BTreeSet<&str> = own.chain(OPTIONS).chain(VERDICT_OPTIONS).collect();
     for form in lines() {
         for key in universe.iter().filter(|key| **key != "excludes") {
             let reported =
-                form.keys.contains(key) || OPTIONS.contains(key) || VERDICT_OPTIONS.contains(key);
+                form.has_key(key) || OPTIONS.contains(key) || VERDICT_OPTIONS.contains(key);
             assert_eq!(is_taken(form, key), reported, "{key} of {}", form.word);
         }
     }
@@ -209,27 +206,23 @@ fn every_declared_key_of_a_step_is_parsed() {
             errors(with_value(&step.replacen('-', " ", 1), key, value).to_string())
         });
     }
-    for (kind, base, beside) in [
-        (ActionKind::Heartbeat, "{count: 1}", ""),
-        (ActionKind::Workload, "{command: a}", ", check: set"),
-        (
-            ActionKind::Chaos,
-            "{faults: kill, for: 1m, min_in_service: 0}",
-            "",
-        ),
-        (ActionKind::Rolling, "{over: web1, steps: [sleep 1s]}", ""),
+    for (word, base, beside) in [
+        ("heartbeat", "{count: 1}", ""),
+        ("workload", "{command: a}", ", check: set"),
+        ("chaos", "{faults: kill, for: 1m, min_in_service: 0}", ""),
+        ("rolling", "{over: web1, steps: [sleep 1s]}", ""),
     ] {
-        let keys = kind.form().block_keys[0].value.inner_keys();
+        let keys = Form::named(word).unwrap().block_keys[0].value.inner_keys();
         assert_all_are_parsed(keys, &|key, value| {
             let mut inner = with_value(base, key, value);
-            if kind == ActionKind::Heartbeat && !["http", "tcp", "exec"].contains(&key) {
+            if word == "heartbeat" && !["http", "tcp", "exec"].contains(&key) {
                 inner["exec"] = "a".into();
             }
             // `step` takes the place of `over`.
             if key == "step" {
                 inner.as_object_mut().unwrap().shift_remove("over");
             }
-            errors(format!("{{{}: {inner}{beside}}}", kind.word()))
+            errors(format!("{{{word}: {inner}{beside}}}"))
         });
     }
 }
@@ -262,18 +255,20 @@ fn every_declared_key_of_faults_roles_and_limits_is_parsed() {
 #[test]
 fn every_fault_is_read_back_from_its_keys() {
     for form in lines().filter(|it| it.sets_faults) {
-        for key in form.keys.iter().filter(|it| **it != "for") {
+        for key in form.keys().filter(|it| *it != "for") {
             let Ok(StepNode::Step(step)) =
                 read(&with(form, key)).or_else(|_| read(&with(form, "name")))
             else {
                 panic!("{key} of {}", form.word)
             };
-            let Action::Fault { fault, .. } = &step.action else {
-                panic!("{step:?}")
-            };
-            let text = format!("- {{step: {}{}}}", step.text, format_keys(&*fault.decode()));
+            let node = StepNode::Step(step.clone());
+            let text = format!(
+                "- {{step: {}{}}}",
+                step.text,
+                format_keys(super::find_fault(&node))
+            );
             assert!(
-                matches!(read(&text), Ok(StepNode::Step(it)) if it.action == step.action),
+                matches!(read(&text), Ok(StepNode::Step(it)) if it.behavior().to_json() == step.behavior().to_json()),
                 "`keys` is incomplete: {text}"
             );
         }

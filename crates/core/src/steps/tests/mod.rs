@@ -2,7 +2,9 @@
 
 mod examples;
 mod forms;
+mod stored;
 
+use std::any::Any;
 use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
@@ -18,6 +20,9 @@ use crate::config::LoadOptions;
 use crate::plan::{self, Command, Plan};
 use crate::registry::Registry;
 use crate::run::{self, RunHandle, SubjectSummary};
+use crate::state::StoredFault;
+use crate::step::{Fault, StepNode};
+use crate::steps::faults::step::FaultStep;
 use crate::{Session, SessionOptions};
 
 pub(crate) struct TestCluster {
@@ -75,6 +80,21 @@ multisuites: [{{name: shop, steps: [converge a b, {steps}]}}]"
         drop(events);
         run.await.subjects.remove(0)
     }
+}
+
+/// The stored form of the fault of the step `{step: KEYS}`, with the tag `T`.
+pub(crate) fn stored_fault(keys: &str) -> StoredFault {
+    let cluster = TestCluster::new(&format!("{{step: {keys}}}"));
+    let node = &cluster.session.matrix().clusters[0].steps[1];
+    StoredFault::new(find_fault(node), "T")
+}
+
+fn find_fault(node: &StepNode) -> &dyn Fault {
+    let StepNode::Step(step) = node else {
+        panic!("{node:?} is a block")
+    };
+    let behavior: &dyn Any = step.behavior();
+    &*behavior.downcast_ref::<FaultStep>().expect("a fault").fault
 }
 
 /// Asserts that the output of `kitchen plan` contains `expected`.

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
 use crate::config::file_keys::LIMIT_OR_OFF;
 use crate::step::*;
 
@@ -41,7 +39,7 @@ pub(crate) const LIMIT: Key = key! {
     limit: DURATION, default "60s"
 };
 
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize)]
 pub(crate) struct Contract {
     pub write: String,
     pub reads: Vec<String>,
@@ -49,7 +47,7 @@ pub(crate) struct Contract {
 }
 
 /// `None` switches a rule off.
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Serialize)]
 pub(crate) struct Rules {
     pub keeps: Option<Duration>,
     pub once: Option<Duration>,

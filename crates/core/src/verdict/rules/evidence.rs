@@ -1,10 +1,7 @@
 //! A timeline, arranged for the questions of the rules. A run and `report --judge` fill it in the same way.
 
-use std::ops::Deref;
-
 use super::members::tracks::Tracks;
-use super::spans;
-use crate::timeline::checks::CheckProperties;
+pub(crate) use super::spans::{FaultSpan, Observation};
 use crate::timeline::outline::Outline;
 use crate::timeline::traffic::FaultProperties;
 use crate::timeline::{Entry, Observed};
@@ -21,32 +18,6 @@ pub(crate) struct Evidence {
     pub entries: Vec<Entry>,
     /// The number of all entries.
     pub count: usize,
-}
-
-pub(crate) struct FaultSpan {
-    span: spans::FaultSpan,
-    pub properties: FaultProperties,
-}
-
-pub(crate) struct Observation {
-    result: spans::Observation,
-    pub properties: CheckProperties,
-}
-
-impl Deref for FaultSpan {
-    type Target = spans::FaultSpan;
-
-    fn deref(&self) -> &Self::Target {
-        &self.span
-    }
-}
-
-impl Deref for Observation {
-    type Target = spans::Observation;
-
-    fn deref(&self) -> &Self::Target {
-        &self.result
-    }
 }
 
 impl Evidence {
@@ -66,7 +37,7 @@ impl Evidence {
                 groups,
                 properties,
             } => {
-                let span = spans::FaultSpan {
+                self.faults.push(FaultSpan {
                     step: entry.step,
                     text,
                     class,
@@ -74,34 +45,32 @@ impl Evidence {
                     from: entry.at,
                     undo_began: None,
                     until: None,
-                };
-                let properties = FaultProperties {
-                    index: self.faults.len(),
-                    ..properties
-                };
-                self.faults.push(FaultSpan { span, properties });
+                    properties: FaultProperties {
+                        index: self.faults.len(),
+                        ..properties
+                    },
+                });
             }
             Observed::SpanEnding { index } => {
                 if let Some(fault) = self.faults.get_mut(index) {
-                    fault.span.undo_began.get_or_insert(entry.at);
+                    fault.undo_began.get_or_insert(entry.at);
                 }
             }
             Observed::SpanEnded { index } => {
                 if let Some(fault) = self.faults.get_mut(index) {
-                    fault.span.until = Some(entry.at);
+                    fault.until = Some(entry.at);
                 }
             }
             Observed::Check(ref mut check) => {
-                let result = spans::Observation {
+                self.observations.push(Observation {
                     step: entry.step.clone(),
                     viewpoint: check.viewpoint.clone(),
                     timing: check.timing.clone(),
                     began: check.began,
                     ended: entry.at,
                     failure: (!check.passed).then(|| check.output.take().unwrap_or_default()),
-                };
-                let properties = check.properties.clone();
-                self.observations.push(Observation { result, properties });
+                    properties: check.properties.clone(),
+                });
                 // A discarded attempt still explains its packets.
                 self.entries.push(entry);
             }

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use serde::Serialize;
+
 use super::stalls::{blame, format_time, undisturbed_time};
 use super::statistics::{Begun, Statistics};
 use super::trouble::{
     ALL_PATTERNS, Circumstances, FLAPPING, Trouble, find_troubles, find_unfinished,
 };
 use crate::event::Cause;
-use crate::matrix::Heartbeat;
 use crate::outcome::Failure;
 use crate::timeline::{Period, Unsteady};
 
@@ -29,24 +30,36 @@ fn to_micros(limit: Option<Duration>) -> Option<u64> {
 }
 
 /// If only the length of outages is limited, any number of requests may be lost.
-fn allowed_losses(beat: &Heartbeat) -> u64 {
-    beat.allow_failures.unwrap_or(if beat.max_outage.is_some() {
-        u64::MAX
-    } else {
-        0
-    })
+#[derive(Serialize, Clone)]
+pub(crate) struct Limits {
+    /// So many may be lost; none: nothing, or anything where `max_outage` limits it.
+    pub allow_failures: Option<u64>,
+    /// Longest time without an answer.
+    pub max_outage: Option<Duration>,
+    /// 99 of 100 answers take no longer.
+    pub max_latency: Option<Duration>,
+}
+
+fn allowed_losses(limits: &Limits) -> u64 {
+    limits
+        .allow_failures
+        .unwrap_or(if limits.max_outage.is_some() {
+            u64::MAX
+        } else {
+            0
+        })
 }
 
 /// The longest outage that a pass is meant to allow; `None` for any.
-pub fn claimed_outage(beat: &Heartbeat) -> Option<u64> {
-    to_micros(beat.max_outage).or((allowed_losses(beat) == 0).then_some(0))
+pub fn claimed_outage(limits: &Limits) -> Option<u64> {
+    to_micros(limits.max_outage).or((allowed_losses(limits) == 0).then_some(0))
 }
 
 /// Whether the service would be without blame if it answered now.
-pub fn can_still_pass(beat: &Heartbeat, statistics: &Statistics, stalls: &[Period]) -> bool {
-    statistics.undisturbed().lost <= allowed_losses(beat)
+pub fn can_still_pass(limits: &Limits, statistics: &Statistics, stalls: &[Period]) -> bool {
+    statistics.undisturbed().lost <= allowed_losses(limits)
         && undisturbed_time(stalls, statistics.silence())
-            <= to_micros(beat.max_outage).unwrap_or(RECOVERY_LIMIT)
+            <= to_micros(limits.max_outage).unwrap_or(RECOVERY_LIMIT)
 }
 
 pub(super) fn failure(message: String, verdict: bool) -> Failure {
@@ -61,13 +74,13 @@ struct Miss {
 }
 
 fn find_misses(
-    beat: &Heartbeat,
+    limits: &Limits,
     statistics: &Statistics,
     stalls: &[Period],
     is_back: bool,
 ) -> Vec<Miss> {
     let (summary, undisturbed) = (statistics.summary(&[]), statistics.undisturbed());
-    let (lost, sent, allowed) = (summary.lost, summary.sent, allowed_losses(beat));
+    let (lost, sent, allowed) = (summary.lost, summary.sent, allowed_losses(limits));
     let mut misses = Vec::new();
     let mut add = |message, is_certain| {
         misses.push(Miss {
@@ -84,7 +97,7 @@ fn find_misses(
     if summary.answered == 0 {
         add(format!("none of {sent} was answered"), undisturbed.lost > 0);
     }
-    if let Some(most) = to_micros(beat.max_outage).filter(|it| summary.longest > *it) {
+    if let Some(most) = to_micros(limits.max_outage).filter(|it| summary.longest > *it) {
         let message = match most {
             0 => "there may be no outage".into(),
             _ => format!("an outage may last {}", format_time(most)),
@@ -93,13 +106,13 @@ fn find_misses(
     }
     if !is_back {
         let silence = format_time(statistics.silence().length());
-        let is_certain = !can_still_pass(beat, statistics, stalls);
+        let is_certain = !can_still_pass(limits, statistics, stalls);
         add(
             format!("the service did not come back within {silence}"),
             is_certain,
         );
     }
-    if let Some(most) = to_micros(beat.max_latency).filter(|it| summary.p99 > *it) {
+    if let Some(most) = to_micros(limits.max_latency).filter(|it| summary.p99 > *it) {
         let (p99, limit) = (format_time(summary.p99), format_time(most));
         add(
             format!("1 of 100 answers took longer than {p99} (p99), but the limit is {limit}"),
@@ -112,7 +125,7 @@ fn find_misses(
 /// Whether the answers were what the heartbeat demands. `is_back` says that the service answered
 /// after the last outage.
 pub fn demands(
-    beat: &Heartbeat,
+    limits: &Limits,
     statistics: &Statistics,
     faults: &[Begun],
     stalls: &[Period],
@@ -124,7 +137,7 @@ pub fn demands(
             false,
         ));
     }
-    let misses = find_misses(beat, statistics, stalls, is_back);
+    let misses = find_misses(limits, statistics, stalls, is_back);
     let Some(mut miss) = misses.into_iter().min_by_key(|it| !it.is_certain) else {
         return Ok(());
     };
@@ -135,7 +148,7 @@ pub fn demands(
         miss.message += &format!("; longest outage {lasted}{cause}: {}", outage.error);
     }
     let mut failure = failure(miss.message, true).with_exit_code(exit_code);
-    if !is_back && beat.max_outage.is_some() {
+    if !is_back && limits.max_outage.is_some() {
         failure = failure.hint("The service was still down when the heartbeat ended.");
     }
     if miss.is_certain {
@@ -145,19 +158,19 @@ pub fn demands(
 }
 
 /// `allow_failures` permits scattered losses, so then only close ones belong together.
-fn troubles_of(beat: &Heartbeat, statistics: &Statistics, around: &Circumstances) -> Vec<Trouble> {
-    let patterns = beat.allow_failures.map_or(ALL_PATTERNS, |_| &[FLAPPING]);
+fn troubles_of(limits: &Limits, statistics: &Statistics, around: &Circumstances) -> Vec<Trouble> {
+    let patterns = limits.allow_failures.map_or(ALL_PATTERNS, |_| &[FLAPPING]);
     find_troubles(&statistics.outages(), patterns, &around.changes)
 }
 
 /// The longest trouble above `max_outage`.
 pub fn find_unsteady(
-    beat: &Heartbeat,
+    limits: &Limits,
     statistics: &Statistics,
     around: &Circumstances,
 ) -> Option<Unsteady> {
-    let limit = to_micros(beat.max_outage)?;
-    let troubles = troubles_of(beat, statistics, around).into_iter();
+    let limit = to_micros(limits.max_outage)?;
+    let troubles = troubles_of(limits, statistics, around).into_iter();
     let too_long = troubles.filter(|it| it.exceeds(limit, &around.stalls));
     Some(too_long.max_by_key(|it| it.period.length())?.describe(None))
 }
@@ -165,16 +178,16 @@ pub fn find_unsteady(
 /// Whether more requests are needed to see if repeated losses end within `max_outage`. `waited` is
 /// the time since the heartbeat would otherwise have ended.
 pub fn awaits_steadiness(
-    beat: &Heartbeat,
+    limits: &Limits,
     statistics: &Statistics,
     around: &Circumstances,
     waited: Period,
 ) -> bool {
     // Further requests must not use up `allow_failures`.
-    let (Some(limit), None) = (to_micros(beat.max_outage), beat.allow_failures) else {
+    let (Some(limit), None) = (to_micros(limits.max_outage), limits.allow_failures) else {
         return false;
     };
-    let troubles = troubles_of(beat, statistics, around);
+    let troubles = troubles_of(limits, statistics, around);
     undisturbed_time(&around.stalls, waited) < limit.saturating_add(RECOVERY_LIMIT)
         && !troubles.iter().any(|it| it.exceeds(limit, &around.stalls))
         && find_unfinished(&troubles, statistics.sent(), waited.ended, &around.changes).is_some()
@@ -182,12 +195,15 @@ pub fn awaits_steadiness(
 
 /// The stalls in which a heartbeat that has passed could have missed a limit.
 pub fn find_blind_stalls(
-    beat: &Heartbeat,
+    limits: &Limits,
     statistics: &Statistics,
     around: &Circumstances,
 ) -> Vec<Period> {
-    let (troubles, delayed) = (troubles_of(beat, statistics, around), statistics.delayed());
-    let limit = to_micros(beat.max_outage).unwrap_or(u64::MAX);
+    let (troubles, delayed) = (
+        troubles_of(limits, statistics, around),
+        statistics.delayed(),
+    );
+    let limit = to_micros(limits.max_outage).unwrap_or(u64::MAX);
     let is_blind = |stall: &Period| {
         let near = troubles
             .iter()
@@ -199,7 +215,7 @@ pub fn find_blind_stalls(
             Period::default()
         };
         let seen: u64 = near.map(|it| it.length() - it.shared_time(unasked)).sum();
-        seen + unasked.length() > limit || statistics.lost() + delayed > allowed_losses(beat)
+        seen + unasked.length() > limit || statistics.lost() + delayed > allowed_losses(limits)
     };
     around.stalls.iter().copied().filter(is_blind).collect()
 }

@@ -1,8 +1,8 @@
 //! The rules by which a pass needs evidence (docs/reference/verdict.md). All functions here are pure.
 //!
-//! [`Session::plan`](crate::Session::plan) calls [`review_plan`] for what the file alone shows. The run
+//! [`Session::plan`](crate::Session::plan) calls `review_plan` for what the file alone shows. The run
 //! writes a timeline, and calls `decide` when all steps have passed. Their results become events, from
-//! which every report and the exit code are made. [`judge`] applies the same rules to a caller's [`Evidence`].
+//! which every report and the exit code are made.
 
 mod availability;
 mod chance;
@@ -29,10 +29,7 @@ pub(crate) mod trouble;
 pub(crate) mod workload;
 
 pub(crate) use decision::decide;
-pub use spans::{FaultSpan, Observation};
 
-pub use crate::compat::door::review_plan;
-pub use crate::compat::evidence::{Evidence, Judgement, judge};
 pub use crate::event::wording::{is_gate_refusal, is_weak_pass};
 pub use crate::timeline::checks::{Fact, FailureOutput, Timing, Viewpoint};
 pub use crate::timeline::traffic::FaultClass;

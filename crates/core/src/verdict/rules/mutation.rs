@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::matrix::{WarningCode, WeakPass};
+use crate::matrix::{StepNode, WarningCode, WeakPass};
+use crate::plan::Task;
 use crate::plan::title::title;
-use crate::plan::tree::{StepNode, Task};
 
 /// What a check did in a changed test. Of several results, the greatest counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,7 +50,7 @@ pub(crate) fn checks_that_never_failed(task: &Task, results: &CheckResults) -> V
         let is_optional = (1..=path.len())
             .filter_map(|end| cluster.node_at(&path[..end]))
             .any(|node| match node {
-                StepNode::Block(block) => block.shape.form.has_optional_steps,
+                StepNode::Block(block) => block.form.has_optional_steps,
                 StepNode::Step(step) => step.chooses_members(),
             });
         let finding = match result {

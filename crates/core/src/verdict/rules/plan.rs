@@ -4,9 +4,8 @@ use std::collections::HashSet;
 
 use indexmap::IndexSet;
 
-use crate::matrix::{Matrix, Omission, WarningCode, WeakPass};
-use crate::plan::tree::{Cluster, Item, StepNode, Task};
-use crate::plan::{Command, Gap};
+use crate::matrix::{Cluster, Matrix, Omission, StepNode, WarningCode, WeakPass};
+use crate::plan::{Command, Gap, Item, Task};
 use crate::verdict::text::TRACE;
 
 /// The weak passes of `task` that need no observation, without those that the file accepts.

@@ -1,12 +1,11 @@
-//! The released descriptions of a fault and of a check. Times are microseconds since 1970, and steps are paths.
+//! A fault and a check, as the rules see them. Times are microseconds since 1970, and steps are paths.
 
 use crate::timeline::Period;
-use crate::timeline::checks::{FailureOutput, Timing, Viewpoint};
-use crate::timeline::traffic::FaultClass;
+use crate::timeline::checks::{CheckProperties, FailureOutput, Timing, Viewpoint};
+use crate::timeline::traffic::{FaultClass, FaultProperties};
 
 /// One fault, and the time in which it was in force.
-#[derive(Clone, Debug)]
-pub struct FaultSpan {
+pub(crate) struct FaultSpan {
     pub step: Vec<usize>,
     /// The step as written.
     pub text: String,
@@ -18,6 +17,7 @@ pub struct FaultSpan {
     pub undo_began: Option<u64>,
     /// When it was undone.
     pub until: Option<u64>,
+    pub properties: FaultProperties,
 }
 
 impl FaultSpan {
@@ -68,8 +68,7 @@ impl FaultSpan {
     }
 }
 
-#[derive(Clone, Debug)]
-pub struct Observation {
+pub(crate) struct Observation {
     pub step: Vec<usize>,
     pub viewpoint: Viewpoint,
     pub timing: Timing,
@@ -77,4 +76,5 @@ pub struct Observation {
     pub ended: u64,
     /// Set if the check said no. Its output is kept only if it was expected to fail.
     pub failure: Option<FailureOutput>,
+    pub properties: CheckProperties,
 }

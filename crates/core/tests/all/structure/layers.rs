@@ -4,12 +4,9 @@
 use banquet_core::matrix::actions::Form;
 use regex::Regex;
 
-use super::{File, files, root, uses};
+use super::{File, files, root};
 
 const LAYERS: [&str; 4] = ["plan", "run", "verdict", "reuse"];
-
-/// Released enums with a variant for each kind of step, fault or block.
-const KINDS: &str = "Action|ActionKind|Shape|Fault|Packets|Inside|Damage|Condition|Probe|Checker";
 
 /// The names of plugins that are not the name of a folder in `plugins`.
 const MORE_PLUGINS: &str =
@@ -35,7 +32,7 @@ impl Rules {
         let words = Vec::from_iter(plugins.chain(Form::all().map(|it| it.word.into()))).join("|");
         let name = format!(r#"("({words}|{MORE_PLUGINS})"|phases::[A-Z_]+)"#);
         let patterns = [
-            format!(r"\b({KINDS})::([A-Z][a-z]\w*|\*)"),
+            r"\bsteps::(blocks|checks|faults|lifecycle)::\w+::[A-Z]".into(),
             format!(r"(==|!=|\s\||matches!\([^;]*?,)\s*[&*]?(Some\()?{name}"),
             format!(r"{name}\)*\s*(==|!=|=>|\|\s|if\s|,?\s*\]\s*\.contains)"),
             format!(r"\[&str; \d+\] =\s*\[[^\]]*{name}"),
@@ -98,8 +95,7 @@ fn layers_know_no_step_and_no_plugin() {
 fn rules_find_each_way_to_know_one() {
     let rules = Rules::new();
     for code in [
-        "matches!(step.action, Action::Wait { .. })",
-        "crate::state::Damage::*",
+        "crate::steps::checks::wait::Wait",
         "*action == phases::GOSSIP",
         r#"form.word == "heartbeat""#,
         r#"match word { "kill" => {} }"#,
@@ -137,27 +133,15 @@ fn verdict_reads_no_command_text() {
     }
 }
 
-/// This also finds an item of `compat` that is imported by its released path, such as `plan::title`.
+/// The one circle of the core: a step holds its code, whose context leads to the step.
 #[test]
-fn layers_do_not_use_compat() {
-    let files = files(&root().join("crates/core/src"));
-    let mut users = Vec::new();
-    for (file, used) in uses(&files) {
-        if used
-            .iter()
-            .any(|module| module.starts_with(&["compat".into()]))
-        {
-            users.push(file.join("/"));
-        }
-    }
-    assert!(users.contains(&"session".into()), "{users:?}");
-    users.retain(|file| {
-        ["plan", "run", "verdict"]
-            .iter()
-            .any(|layer| file.starts_with(layer))
+fn only_the_type_of_steps_reaches_up_to_their_traits() {
+    let mut files = files(&root().join("crates/core/src"));
+    files.retain(|file| {
+        let mut paths = file.uses.iter().map(|(_, path)| path.join("::"));
+        file.module.first().is_some_and(|room| room == "matrix")
+            && paths.any(|path| path.starts_with("crate::step::"))
     });
-    assert!(
-        users.is_empty(),
-        "Use the types of `plan::tree` in {users:?}"
-    );
+    let names: Vec<_> = files.iter().map(|file| file.module.join("/")).collect();
+    assert_eq!(names, ["matrix/model/step"]);
 }

@@ -267,8 +267,8 @@ fn folders_use_what_their_row_has() {
                 continue;
             };
             for (is_public, path) in &file.uses {
-                // Released items keep their paths. `layers` checks that they are only handed on.
-                if *is_public && path.get(1).is_some_and(|name| name == "compat") {
+                // The library's guide shows it in `run`.
+                if *is_public && path.last().is_some_and(|name| name == "asker_main") {
                     continue;
                 }
                 // `crate::TEST_KITCHEN` is no room.
@@ -285,6 +285,37 @@ fn folders_use_what_their_row_has() {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn folders_of_the_core_form_no_circle() {
+    let prefix = "crates/core/src/";
+    let rows: Vec<(Vec<String>, Vec<Vec<String>>)> = table()
+        .into_iter()
+        .filter_map(|(folder, used)| {
+            let folder = folder.strip_prefix(prefix)?.to_owned();
+            let is_circle_of_steps = |name: &String| folder == "matrix" && name == "step";
+            let used = used.into_iter().filter(|name| !is_circle_of_steps(name));
+            let used = used.map(|name| vec![name]).collect();
+            Some((vec![folder], used))
+        })
+        .collect();
+    // What the row of `session.rs` names is what it may not use.
+    let is_row =
+        |name: &&Vec<String>| name[0] != "session.rs" && rows.iter().any(|row| row.0 == **name);
+    let folders: Uses<'_> = rows
+        .iter()
+        .map(|(folder, used)| {
+            (
+                &folder[..],
+                used.iter().filter(is_row).map(Vec::as_slice).collect(),
+            )
+        })
+        .collect();
+    assert!(folders.len() > 15, "{folders:?}");
+    for folder in folders.keys() {
+        assert!(!leads_to(&folders, folder, folder), "{folder:?}");
     }
 }
 
@@ -308,7 +339,7 @@ fn parts_of_the_server_do_not_use_each_other_in_a_circle() {
 
 /// A step and a fault hold an object whose methods take the task or the job that has them.
 const TRAIT_OBJECTS: [(&str, &str); 2] = [
-    ("plan/tree/node", "plan/api/describe"),
+    ("matrix/model/step", "run/api/traits"),
     ("run/fault/entry", "run/api/traits"),
 ];
 

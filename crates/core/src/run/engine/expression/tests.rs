@@ -26,7 +26,7 @@ fn expressions() -> Expressions {
     let own = cluster
         .member("web-1")
         .map(|it| (it, Own::of(it, peers.0[1].clone())));
-    let names = Vocabulary::at_place(Some(cluster), own.as_ref().map(|(it, _)| &***it), false);
+    let names = Names::of(Some(cluster), own.as_ref().map(|(it, _)| &***it), false);
     let own = own.map(|(_, own)| own);
     Expressions::new(names, Some(cluster.clone()), Arc::new(peers), own)
 }
@@ -73,7 +73,7 @@ fn short_forms_without_a_value_or_outside_of_steps_are_passed_on() {
     let text = "{{cluster}} {{instance}} {{suite}} {{platform}}";
     assert_eq!(expressions().setting(text, None).as_deref(), Ok(text));
     let mut workstation = expressions();
-    workstation.vocabulary.names.of_member = false;
+    workstation.names.of_member = false;
     assert_eq!(
         workstation.text(text, None).as_deref(),
         Ok("app-host {{instance}} {{suite}} {{platform}}")

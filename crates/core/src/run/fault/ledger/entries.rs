@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::run::fault::entry::{LedgerEntry, ReadFault};
+use crate::run::fault::entry::LedgerEntry;
 use crate::run::mutex::locked;
 use crate::run::observers::recorder::Recorder;
 use crate::state::Broken;
@@ -10,16 +10,14 @@ use crate::timeline::Observed;
 use crate::timeline::members::Means;
 
 pub(super) struct Entries {
-    pub read_fault: ReadFault,
     current: Mutex<Vec<LedgerEntry>>,
     recorder: Option<Arc<Recorder>>,
 }
 
 impl Entries {
-    pub fn new(stored: &[Broken], read_fault: ReadFault) -> Self {
+    pub fn new(stored: &[Broken]) -> Self {
         Self {
-            read_fault,
-            current: Mutex::new(stored.iter().cloned().map(read_fault).collect()),
+            current: Mutex::new(stored.iter().cloned().map(LedgerEntry::new).collect()),
             recorder: None,
         }
     }
@@ -44,7 +42,7 @@ impl Entries {
             if let Some(index) = former.iter().position(|entry| entry.stored == *broken) {
                 current.push(former.remove(index));
             } else {
-                let entry = (self.read_fault)(broken.clone());
+                let entry = LedgerEntry::new(broken.clone());
                 self.record_start(&entry);
                 current.push(entry);
             }

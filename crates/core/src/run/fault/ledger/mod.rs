@@ -14,11 +14,11 @@ use jiff::Timestamp;
 
 use self::entries::Entries;
 use super::requested::RequestedFaults;
-use crate::run::fault::entry::{LedgerEntry, ReadFault, describe_fault};
+use crate::run::fault::entry::{LedgerEntry, describe_fault};
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::recorder::Recorder;
-use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, HeldFaults, Site};
+use crate::state::{Broken, ClusterRecord, Ended, Error, HeldFaults, Site, StoredFault};
 pub(in crate::run) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
@@ -67,7 +67,6 @@ impl Ledger {
         run: &str,
         anew: bool,
         clock: Clock,
-        read_fault: ReadFault,
     ) -> Result<Self, Error> {
         let record = match cluster.map(|name| ClusterRecord::read(kitchen, name)) {
             None => ClusterRecord::default(),
@@ -78,7 +77,7 @@ impl Ledger {
             place: cluster.map(|name| (kitchen.into(), name.into())),
             run: run.into(),
             clock,
-            entries: Entries::new(&record.broken, read_fault),
+            entries: Entries::new(&record.broken),
             archived: Mutex::default(),
             record: Mutex::new(record),
             begun: Mutex::default(),
@@ -141,13 +140,13 @@ impl Ledger {
     pub fn note(
         &self,
         step: &str,
-        what: Damage,
+        fault: StoredFault,
         groups: Vec<Vec<String>>,
     ) -> Result<LedgerEntry, Error> {
         let mut broken = Broken {
             id: 0,
             step: step.into(),
-            what,
+            fault,
             groups,
             since: Timestamp::now(),
         };
@@ -163,14 +162,14 @@ impl Ledger {
             record.broken.push(broken.clone());
         })?;
         self.begins(step);
-        Ok((self.entries.read_fault)(broken))
+        Ok(LedgerEntry::new(broken))
     }
 
     /// The fault `id` has turned out to break something else.
-    pub fn replace_damage(&self, id: u64, what: Damage) -> Result<(), Error> {
+    pub fn replace_fault(&self, id: u64, fault: StoredFault) -> Result<(), Error> {
         self.change(|record| {
             if let Some(broken) = record.broken.iter_mut().find(|it| it.id == id) {
-                broken.what = what;
+                broken.fault = fault;
             }
         })
     }

@@ -1,18 +1,10 @@
 use std::slice::from_ref;
 
 use super::*;
-use crate::compat::stored::read_fault;
+use crate::steps::tests::stored_fault;
 
 fn open(kitchen: &Path) -> Ledger {
-    Ledger::open(
-        kitchen,
-        Some("shop"),
-        "run",
-        false,
-        Clock::start(),
-        read_fault,
-    )
-    .unwrap()
+    Ledger::open(kitchen, Some("shop"), "run", false, Clock::start()).unwrap()
 }
 
 fn on_disk(kitchen: &Path) -> ClusterRecord {
@@ -28,10 +20,10 @@ fn names(groups: &[&[&str]]) -> Vec<Vec<String>> {
 fn a_fault_is_on_disk_from_before_it_is_set_until_it_is_undone() {
     let kitchen = tempfile::tempdir().unwrap();
     let ledger = open(kitchen.path());
-    let off = ledger.note("stop web", Damage::Off, names(&[&["web"]]));
+    let off = ledger.note("stop web", StoredFault::off(), names(&[&["web"]]));
     let cut = ledger.note(
         "partition web | db",
-        Damage::Cut,
+        stored_fault("partition a | b"),
         names(&[&["web"], &["db"]]),
     );
     let (off, cut) = (off.unwrap(), cut.unwrap());
@@ -66,7 +58,11 @@ fn what_was_between_a_destroyed_instance_and_others_is_broken_no_more() {
     let kitchen = tempfile::tempdir().unwrap();
     let ledger = open(kitchen.path());
     ledger
-        .note("cut", Damage::Cut, names(&[&["web"], &["db", "lb"]]))
+        .note(
+            "cut",
+            stored_fault("partition a | b"),
+            names(&[&["web"], &["db", "lb"]]),
+        )
         .unwrap();
     ledger.strike_off_instance("db").unwrap();
     assert_eq!(ledger.broken()[0].groups, names(&[&["web"], &["lb"]]));
@@ -77,7 +73,7 @@ fn what_was_between_a_destroyed_instance_and_others_is_broken_no_more() {
 #[test]
 fn steps_are_kept_by_number_and_forgotten_where_a_test_begins_anew() {
     let ended = |number, passed| Ended {
-        inputs: String::new(),
+        settings: None,
         number,
         title: format!("step {number}"),
         passed,
@@ -98,15 +94,7 @@ fn steps_are_kept_by_number_and_forgotten_where_a_test_begins_anew() {
 #[test]
 fn an_instance_without_a_cluster_has_no_file() {
     let kitchen = tempfile::tempdir().unwrap();
-    let ledger = Ledger::open(
-        kitchen.path(),
-        None,
-        "run",
-        false,
-        Clock::start(),
-        read_fault,
-    )
-    .unwrap();
+    let ledger = Ledger::open(kitchen.path(), None, "run", false, Clock::start()).unwrap();
     ledger.set_all_heard(true).unwrap();
     ledger.remove().unwrap();
     assert!(!ledger.all_heard());
@@ -125,7 +113,6 @@ fn a_file_that_cannot_be_read_stops_all_but_a_new_beginning() {
             "run",
             anew,
             crate::run::observers::clock::Clock::start(),
-            read_fault,
         )
     };
     assert!(open(false).is_err());
@@ -141,7 +128,7 @@ fn faults_between_many_steps_rewrite_only_a_short_record() {
             number,
             title: "verify".into(),
             passed: true,
-            inputs: String::new(),
+            settings: None,
             error: None,
         };
         ledger.step_ended(ended).unwrap();

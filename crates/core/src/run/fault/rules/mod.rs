@@ -207,9 +207,8 @@ mod tests {
     use banquet_sdk::link_control::{Effect, Interfaces};
 
     use super::*;
-    use crate::matrix::Packets;
     use crate::run::fault::address_book::Addresses;
-    use crate::state::Damage;
+    use crate::steps::tests::stored_fault;
 
     fn wanted(instance: &str, faults: &[LedgerEntry]) -> Wanted {
         let mut effects = list_effects(faults);
@@ -217,12 +216,12 @@ mod tests {
         combine_effects(instance, &effects)
     }
 
-    fn broken(what: Damage, groups: &[&[&str]]) -> LedgerEntry {
+    fn broken(step: &str, groups: &[&[&str]]) -> LedgerEntry {
         let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();
-        crate::compat::stored::read_fault(crate::state::Broken {
+        LedgerEntry::new(crate::state::Broken {
             id: 1,
             step: String::new(),
-            what,
+            fault: stored_fault(step),
             groups: groups.iter().map(group).collect(),
             since: jiff::Timestamp::UNIX_EPOCH,
         })
@@ -231,8 +230,8 @@ mod tests {
     #[test]
     fn a_cut_is_between_groups_and_not_within() {
         let cuts = [
-            broken(Damage::Cut, &[&["a"], &["b", "c"]]),
-            broken(Damage::Cut, &[&["b"], &["d", "a"]]),
+            broken("partition a | b", &[&["a"], &["b", "c"]]),
+            broken("partition a | b", &[&["b"], &["d", "a"]]),
         ];
         assert_eq!(
             wanted("a", &cuts).cut,
@@ -251,8 +250,8 @@ mod tests {
 
     #[test]
     fn the_worst_of_several_faults_counts() {
-        let delay = |by| broken(Damage::Delay { by, jitter: 0 }, &[&["a"]]);
-        let drop = |percent| broken(Damage::Drop { percent }, &[&["a"]]);
+        let delay = |by| broken(&format!("delay a, by: {by}us"), &[&["a"]]);
+        let drop = |percent| broken(&format!("drop a, percent: {percent}"), &[&["a"]]);
         let all = [delay(5), delay(9), delay(2), drop(10.0), drop(3.0)];
         let wanted = wanted("a", &all);
         assert_eq!(wanted.delay.map(|it| it.by), Some(Duration::from_micros(9)));
@@ -280,11 +279,11 @@ mod tests {
     }
 
     fn cut_a_from_b(hosts: Vec<Host<'_>>) -> Rules {
-        Network::new(hosts).rules_of("a", &[broken(Damage::Cut, &[&["a"], &["b"]])])
+        Network::new(hosts).rules_of("a", &[broken("partition a | b", &[&["a"], &["b"]])])
     }
 
     fn drop_a(hosts: Vec<Host<'_>>) -> Rules {
-        let fault = broken(Damage::Drop { percent: 5.0 }, &[&["a"]]);
+        let fault = broken("drop a, percent: 5", &[&["a"]]);
         Network::new(hosts).rules_of("a", &[fault])
     }
 
@@ -318,7 +317,7 @@ mod tests {
     #[test]
     fn virtual_address_is_blocked_by_its_owner_so_that_it_can_move() {
         let network = Network::new(vec![host("a", "10.0.0.1"), host("b", "10.0.0.2 10.0.0.9")]);
-        let faults = [broken(Damage::Cut, &[&["a"], &["b"]])];
+        let faults = [broken("partition a | b", &[&["a"], &["b"]])];
         let cut = |name| network.rules_of(name, &faults).links.cut;
         assert_eq!(cut("a"), addresses("10.0.0.2"));
         assert_eq!(cut("b"), addresses("10.0.0.1"));
@@ -396,7 +395,7 @@ mod tests {
         };
         let mut never_listed = stopped();
         never_listed.addresses.listed.clear();
-        let faults = [broken(Damage::Delay { by: 5, jitter: 0 }, &[&["a"]])];
+        let faults = [broken("delay a, by: 5us", &[&["a"]])];
         for (third, is_held) in [
             (holding("c", "10.0.0.3", 3), true),
             (host("c", "127.0.0.1"), true),
@@ -420,7 +419,7 @@ mod tests {
 
     #[test]
     fn delay_towards_another_driver_needs_netem() {
-        let faults = [5, 9].map(|by| broken(Damage::Delay { by, jitter: 0 }, &[&["a"]]));
+        let faults = [5, 9].map(|by| broken(&format!("delay a, by: {by}us"), &[&["a"]]));
         for has_netem in [true, false] {
             let mut sender = linked("a", "10.0.0.1", &[1]);
             sender
@@ -445,8 +444,7 @@ mod tests {
     #[test]
     fn one_way_cut_filters_every_address_of_the_sender() {
         let network = Network::new(vec![host("a", "10.0.0.1 fd00::1"), host("b", "10.0.0.2")]);
-        let fault = Packets::OneWay(100.0);
-        let faults = [broken(Damage::Packets { fault }, &[&["a"], &["b"]])];
+        let faults = [broken("partition a > b", &[&["a"], &["b"]])];
         let senders = addresses("10.0.0.1 fd00::1").into_iter();
         let expected: Vec<_> = senders.map(|it| Filter::Lose(it, 100.0)).collect();
         assert_eq!(network.rules_of("b", &faults).links.filters, expected);

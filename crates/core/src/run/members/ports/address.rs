@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use banquet_sdk_tools::text;
 use regex::Regex;
 
-use crate::expression::{Endpoint, Vocabulary, read_setting};
+use crate::expression::{Endpoint, Names, read_setting};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{owners, port_variable, suite_variable};
 use crate::run::engine::job::Job;
@@ -88,8 +88,7 @@ fn add_expressions<'a>(
     text: &str,
     own: Option<&Instance>,
 ) {
-    let Ok(Some(template)) = read_setting(text, &Vocabulary::at_place(Some(cluster), own, true))
-    else {
+    let Ok(Some(template)) = read_setting(text, &Names::of(Some(cluster), own, true)) else {
         return;
     };
     let endpoints = template.endpoints().iter();

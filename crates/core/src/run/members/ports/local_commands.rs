@@ -7,8 +7,8 @@ use banquet_sdk_tools::os;
 use regex::Regex;
 
 use super::address::read_scripts;
-use crate::plan::section_texts;
-use crate::plan::tree::{Item, Step, each};
+use crate::matrix::{Step, each};
+use crate::plan::{Item, section_texts};
 use crate::run::actions::hook_settings::list_local_hooks;
 use crate::run::engine::job::Job;
 

@@ -9,7 +9,7 @@ use banquet_sdk_tools::files::walk;
 use banquet_sdk_tools::tasks::spawn_blocking;
 use regex::bytes::Regex;
 
-use crate::plan::tree::{Step, StepNode};
+use crate::matrix::{Step, StepNode};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 
@@ -84,12 +84,12 @@ fn is_beside(job: &Job<'_>, path: &[usize], is_wanted: fn(&Step) -> bool) -> boo
             return false;
         };
         // The main steps of a block with a background run one after another.
-        let background = block.shape.background().map(<[_]>::len);
+        let background = block.background().map(<[_]>::len);
         let count = background
             .filter(|it| path[depth] > *it)
             .unwrap_or(usize::MAX);
-        let mut beside = block.shape.children.iter().take(count).zip(1..);
-        block.shape.form.is_parallel
+        let mut beside = block.children.iter().take(count).zip(1..);
+        block.form.is_parallel
             && beside.any(|(node, number)| number != path[depth] && node.has(&is_wanted))
     })
 }

@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
-use super::schedule::{format_with_sides, list_sides, strikes};
-use crate::matrix::{Chaos, Fault};
+use super::schedule::{Chaos, format_with_sides, list_sides, strikes};
 use crate::plan::and_more;
+use crate::step::Fault;
 use crate::steps::faults::step::format_keys;
 
 const MAX_LISTED_SUITES: usize = 8;
@@ -13,20 +13,27 @@ const SEARCHED_FAULTS: usize = 200;
 const SEARCHED_SEEDS: u64 = 200;
 
 /// With its keys, because the list may have one fault with different keys.
-pub(super) fn name_fault(fault: &Fault) -> String {
-    format_with_sides(fault).unwrap_or_else(|| fault.word().into()) + &format_keys(&*fault.decode())
+pub(super) fn name_fault(fault: &dyn Fault) -> String {
+    format_with_sides(fault).unwrap_or_else(|| fault.word().into()) + &format_keys(fault)
 }
 
-/// The listed faults and suites that the first `limit` faults of the schedule leave out.
+pub(super) fn name_faults(chaos: &Chaos) -> Vec<String> {
+    let faults = chaos.faults.iter();
+    faults.map(|fault| name_fault(&**fault)).collect()
+}
+
+/// The names of the listed faults and suites that the first `limit` faults of the schedule leave out.
 pub(super) fn find_left_out<'a>(
-    chaos: &'a Chaos,
+    chaos: &Chaos,
     suites: &'a [String],
     limit: usize,
-) -> (Vec<&'a Fault>, Vec<&'a String>) {
-    let (mut faults, mut hit) = (Vec::from_iter(&chaos.faults), HashSet::new());
+) -> (Vec<String>, Vec<&'a String>) {
+    let mut faults = name_faults(chaos);
+    let mut hit = HashSet::new();
     for strike in strikes(chaos, suites).take(limit) {
-        faults.retain(|it| **it != strike.fault);
-        hit.extend(list_sides(&strike.fault).concat());
+        let name = name_fault(&*strike.fault);
+        faults.retain(|listed| *listed != name);
+        hit.extend(list_sides(&*strike.fault).concat());
         hit.insert(strike.victim);
         if faults.is_empty() && hit.len() == suites.len() {
             break;

@@ -6,15 +6,14 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 
-use super::coverage::{describe_spared, find_better_seed, find_left_out, name_fault};
-use super::schedule::{Strike, list_sides, needs_other_side, strikes};
-use crate::matrix::Chaos;
+use super::coverage::{describe_spared, find_better_seed, find_left_out, name_fault, name_faults};
+use super::schedule::{Chaos, Strike, list_sides, needs_other_side, strikes};
 use crate::step::*;
 use crate::timeline::Observed;
 
 /// Fault after fault. One waits where an earlier one takes longer to undo than planned and too
 /// few members would be left in service.
-pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Result<(), Failure> {
+pub(super) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Result<(), Failure> {
     let StepContext { step, scope, .. } = cx;
     let groups = cx.cluster().choose_groups().await?;
     let members: Vec<&Member> = groups.into_iter().flatten().collect();
@@ -57,7 +56,7 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
         if ended.is_err() {
             break;
         }
-        if tried.insert((name_fault(&strike.fault), strike.victim.clone())) {
+        if tried.insert((name_fault(&*strike.fault), strike.victim.clone())) {
             record_strike(cx, &strike, &members);
         }
         down.push(strike.victim.clone());
@@ -82,7 +81,7 @@ fn record_list(cx: StepContext<'_>, chaos: &Chaos, members: &[&Member], suites: 
         return;
     }
     cx.evidence().record(Observed::FaultsListed {
-        faults: chaos.faults.iter().map(name_fault).collect(),
+        faults: name_faults(chaos),
         members: members.iter().map(|it| it.instance.name.clone()).collect(),
         better_seed: find_better_seed(chaos, suites),
     });
@@ -99,7 +98,7 @@ async fn note_spared_members(cx: StepContext<'_>, chaos: &Chaos, suites: &[Strin
 fn record_strike(cx: StepContext<'_>, strike: &Strike, members: &[&Member]) {
     if let Some(victim) = members.iter().find(|it| it.instance.suite == strike.victim) {
         cx.evidence().record(Observed::FaultTried {
-            fault: name_fault(&strike.fault),
+            fault: name_fault(&*strike.fault),
             member: victim.instance.name.clone(),
         });
     }
@@ -114,7 +113,7 @@ async fn carry_out(
         .iter()
         .partition(|member| member.instance.suite == strike.victim);
     let suites: Vec<String> = members.iter().map(|it| it.instance.suite.clone()).collect();
-    let sides = list_sides(&strike.fault);
+    let sides = list_sides(&*strike.fault);
     let groups = if !sides.is_empty() {
         let select = |side: &Vec<String>| {
             Vec::from_iter(
@@ -125,14 +124,14 @@ async fn carry_out(
             )
         };
         sides.iter().map(select).collect()
-    } else if needs_other_side(&strike.fault) {
+    } else if needs_other_side(&*strike.fault) {
         vec![victims, others]
     } else {
         vec![victims]
     };
     let text = strike.text(&suites);
     cx.faults()
-        .set(&text, &*strike.fault.decode(), &groups, Some(strike.lasts))
+        .set(&text, &*strike.fault, &groups, Some(strike.lasts))
         .await
         .map_err(|failure| match failure.cause {
             Cause::Interrupted => failure,

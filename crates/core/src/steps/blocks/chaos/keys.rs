@@ -1,10 +1,12 @@
 //! The keys of `chaos`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::schedule::Chaos;
 use crate::matrix::steps::sides::split_groups;
-use crate::matrix::{Chaos, Fault};
 use crate::step::*;
+use crate::steps::table;
 
 /// Longest schedule of `chaos`. A week with one fault a second fits.
 const MAX_CHAOS_FAULTS: u128 = 1_000_000;
@@ -77,7 +79,10 @@ pub(super) fn read_chaos(
 }
 
 /// `faults` of `chaos`. The keys of a word stand beside `faults`; `{fault: WORD, …}` has its own.
-fn read_faults(fields: &mut Fields<'_, '_>, draft: &Draft<'_>) -> Result<Vec<Fault>, Incomplete> {
+fn read_faults(
+    fields: &mut Fields<'_, '_>,
+    draft: &Draft<'_>,
+) -> Result<Vec<Arc<dyn Fault>>, Incomplete> {
     let Some(list) = fields.take("faults").and_then(|it| it.as_list()) else {
         return fields
             .words("faults")
@@ -120,16 +125,16 @@ fn read_fault(
     chaos: &Draft<'_>,
     text: &str,
     fields: &mut Fields<'_, '_>,
-) -> Result<Fault, Incomplete> {
+) -> Result<Arc<dyn Fault>, Incomplete> {
     let (word, operand) = text
         .split_once(' ')
         .filter(|it| it.1.contains(['|', '>']))
         .unwrap_or((text, ""));
     if let Some(form) = Form::of_line(word, chaos.own_faults)
-        && let Some(Parser::Fault(read)) = form.parser()
+        && let Some(readers) = table::find(form.word).and_then(|entry| entry.fault)
     {
         fields.declare(form.declared_keys);
-        let fault = read(
+        let fault = (readers.from_file)(
             fields,
             &mut Draft {
                 word,
@@ -139,8 +144,8 @@ fn read_fault(
                 ..Draft::default()
             },
         )?;
-        if fault.decode().persistence() != Persistence::Repair {
-            return Ok(fault);
+        if fault.persistence() != Persistence::Repair {
+            return Ok(fault.into());
         }
     }
     Err(incomplete(

@@ -3,20 +3,20 @@
 mod coverage;
 mod follow;
 mod keys;
-pub(crate) mod schedule;
+mod schedule;
 pub(crate) mod shrink;
 
 use banquet_sdk::wording::time;
 
-use crate::matrix::{self, Chaos};
 use crate::step::*;
 use crate::steps::faults::step::format_keys;
-use schedule::{Strike, list_sides, needs_other_side, strikes};
+use schedule::{Chaos, Strike, list_sides, needs_other_side, strikes};
 
 const MAX_LISTED_FAULTS: usize = 20;
 
+#[derive(Serialize)]
 pub(crate) struct ChaosStep {
-    pub chaos: Chaos,
+    chaos: Chaos,
 }
 
 impl Declare for ChaosStep {
@@ -52,7 +52,7 @@ impl Describe for ChaosStep {
         let shown: Vec<Strike> = strikes.by_ref().take(MAX_LISTED_FAULTS).collect();
         let hidden = strikes.count();
         let line = |strike: &Strike| {
-            let text = strike.text(&suites) + &format_keys(&*strike.fault.decode());
+            let text = strike.text(&suites) + &format_keys(&*strike.fault);
             let (at, lasts) = (time(strike.at), time(strike.lasts));
             format!("after {at}: {text}, for {lasts}")
         };
@@ -69,18 +69,21 @@ impl Describe for ChaosStep {
             lines.push(format!("and {hidden} more"));
         }
         let (faults, members) = coverage::find_left_out(chaos, &suites, usize::MAX);
-        let faults = faults.into_iter().map(coverage::name_fault);
-        lines.extend(faults.map(|it| format!("never tried: {it}")));
+        lines.extend(faults.iter().map(|it| format!("never tried: {it}")));
         lines.extend(coverage::describe_spared(&members));
         lines
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        let faults = Vec::from_iter(self.chaos.faults.iter().map(matrix::Fault::decode));
-        let faults = Vec::from_iter(faults.iter().map(|it| &**it as &dyn DescribeFault));
+        let faults = Vec::from_iter(
+            self.chaos
+                .faults
+                .iter()
+                .map(|it| &**it as &dyn DescribeFault),
+        );
         requirements.require_faults(&faults);
         for fault in &self.chaos.faults {
-            check_sides(fault, requirements);
+            check_sides(&**fault, requirements);
         }
     }
 }
@@ -92,7 +95,7 @@ impl Execute for ChaosStep {
     }
 }
 
-fn check_sides(fault: &matrix::Fault, requirements: &mut Requirements<'_>) {
+fn check_sides(fault: &dyn Fault, requirements: &mut Requirements<'_>) {
     let Some(step) = requirements.step else {
         return;
     };
@@ -122,7 +125,7 @@ fn check_member_count(chaos: &Chaos, count: usize) -> Vec<String> {
             "`min_in_service` is {least}, of {count} members: nothing could ever be broken"
         ));
     }
-    if count < 2 && chaos.faults.iter().any(needs_other_side) {
+    if count < 2 && chaos.faults.iter().any(|fault| needs_other_side(&**fault)) {
         problems.push("`chaos` has nobody to cut a single member off from".into());
     }
     problems

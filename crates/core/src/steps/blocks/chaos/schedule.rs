@@ -2,16 +2,36 @@
 //! plan` and followed by the run.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use crate::matrix::{Chaos, Fault};
+use crate::step::{Fault, Serialize};
+
+/// Faults by chance; the seed decides all of it.
+#[derive(Clone, Serialize)]
+pub(crate) struct Chaos {
+    /// What may happen.
+    pub faults: Vec<Arc<dyn Fault>>,
+    /// From one fault to the next.
+    pub every: Duration,
+    /// How long faults are set; then those that are left are healed.
+    pub lasts: Duration,
+    /// How long each fault lasts; none: by chance, from half of `every` to one and a half.
+    pub fault_lasts: Option<Duration>,
+    /// The same seed gives the same schedule.
+    pub seed: u64,
+    /// So many members always have no fault.
+    pub min_in_service: usize,
+    /// For `--shrink`: only the faults at these moments of the schedule are set.
+    pub only: Option<Vec<Duration>>,
+}
 
 /// A fault that is to come.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Strike {
+#[derive(Clone)]
+pub(super) struct Strike {
     /// When, from the start of the step.
     pub at: Duration,
-    pub fault: Fault,
+    pub fault: Arc<dyn Fault>,
     /// To whom: a suite.
     pub victim: String,
     /// For how long.
@@ -21,7 +41,7 @@ pub struct Strike {
 impl Strike {
     /// As a step would be written.
     pub fn text(&self, members: &[String]) -> String {
-        if let Some(step) = format_with_sides(&self.fault) {
+        if let Some(step) = format_with_sides(&*self.fault) {
             return step;
         }
         let others: Vec<&str> = members
@@ -30,7 +50,7 @@ impl Strike {
             .filter(|it| *it != self.victim)
             .collect();
         let step = format!("{} {}", self.fault.word(), self.victim);
-        if needs_other_side(&self.fault) {
+        if needs_other_side(&*self.fault) {
             format!("{step} | {}", others.join(" "))
         } else {
             step
@@ -39,41 +59,32 @@ impl Strike {
 }
 
 /// Whether the fault separates its victim from all other members.
-pub(super) fn needs_other_side(fault: &Fault) -> bool {
-    fault.decode().link_effect().is_some_and(|it| it.is_cut)
+pub(super) fn needs_other_side(fault: &dyn Fault) -> bool {
+    fault.link_effect().is_some_and(|it| it.is_cut)
 }
 
 /// The groups of suites that the fault names. Empty if the schedule chooses them.
-pub(super) fn list_sides(fault: &Fault) -> Vec<Vec<String>> {
-    fault.decode().link_effect().unwrap_or_default().sides
+pub(super) fn list_sides(fault: &dyn Fault) -> Vec<Vec<String>> {
+    fault.link_effect().unwrap_or_default().sides
 }
 
 /// Such as `delay app > db`, if the fault names its sides.
-pub(super) fn format_with_sides(fault: &Fault) -> Option<String> {
+pub(super) fn format_with_sides(fault: &dyn Fault) -> Option<String> {
     let sides = Vec::from_iter(list_sides(fault).iter().map(|it| it.join(" ")));
-    let separator = if fault.decode().is_one_way() {
-        " > "
-    } else {
-        " | "
-    };
+    let separator = if fault.is_one_way() { " > " } else { " | " };
     (!sides.is_empty()).then(|| format!("{} {}", fault.word(), sides.join(separator)))
 }
 
 /// What happens when, and to whom: one fault every `every`, until `lasts`. At every moment
 /// `min_in_service` of `members` have no fault; where that leaves nobody, nothing happens.
-pub fn schedule(chaos: &Chaos, members: &[String]) -> Vec<Strike> {
-    strikes(chaos, members).collect()
-}
-
-/// The faults of [`schedule`], computed one at a time.
-pub(crate) fn strikes<'a>(
+pub(super) fn strikes<'a>(
     chaos: &'a Chaos,
     members: &'a [String],
 ) -> impl Iterator<Item = Strike> + 'a {
     let mut chance = Chance(chaos.seed);
     let mut faulty_until: HashMap<&str, Duration> = HashMap::new();
     let selected: Option<HashSet<&Duration>> = chaos.only.as_ref().map(HashSet::from_iter);
-    let named = Vec::from_iter(chaos.faults.iter().map(|it| list_sides(it).concat()));
+    let named = Vec::from_iter(chaos.faults.iter().map(|it| list_sides(&**it).concat()));
     std::iter::successors(Some(chaos.every), |at| at.checked_add(chaos.every))
         .take_while(|at| *at < chaos.lasts)
         .filter_map(move |at| {
@@ -97,7 +108,7 @@ pub(crate) fn strikes<'a>(
                 candidates.clone().count()
             };
             let victim = candidates.nth(pick(count, whom)?)?;
-            let lasts = length(chaos, fault, how_long).min(chaos.lasts - at);
+            let lasts = length(chaos, &**fault, how_long).min(chaos.lasts - at);
             faulty_until.insert(victim, at + lasts);
             Some(Strike {
                 at,
@@ -115,7 +126,7 @@ pub(crate) fn strikes<'a>(
 
 /// How long a fault lasts: as set, else from half of `every` to one and a half. A reboot ends by
 /// itself.
-fn length(chaos: &Chaos, fault: &Fault, chance: u64) -> Duration {
+fn length(chaos: &Chaos, fault: &dyn Fault, chance: u64) -> Duration {
     match chaos.fault_lasts {
         _ if !fault.lasts() => Duration::ZERO,
         Some(lasts) => lasts,
@@ -148,16 +159,33 @@ impl Chance {
 mod tests {
     use proptest::prelude::*;
 
-    use banquet_sdk::Power;
-
     use super::*;
+    use crate::steps::faults::network::partition::Partition;
+    use crate::steps::faults::power::{kill::Kill, reboot::Reboot};
+
+    fn schedule(chaos: &Chaos, members: &[String]) -> Vec<Strike> {
+        strikes(chaos, members).collect()
+    }
+
+    fn describe(chaos: &Chaos, members: &[String]) -> Vec<String> {
+        strikes(chaos, members)
+            .map(|strike| {
+                format!(
+                    "{:?} {} for {:?}",
+                    strike.at,
+                    strike.text(members),
+                    strike.lasts
+                )
+            })
+            .collect()
+    }
 
     fn chaos(seed: u64, min_in_service: usize, every: u64, fault_lasts: Option<u64>) -> Chaos {
         Chaos {
             faults: vec![
-                Fault::Power(Power::Kill),
-                Fault::Partition,
-                Fault::Power(Power::Reboot),
+                Arc::new(Kill::default()),
+                Arc::new(Partition { is_one_way: false }),
+                Arc::new(Reboot::default()),
             ],
             every: Duration::from_millis(every),
             lasts: Duration::from_secs(60),
@@ -174,25 +202,21 @@ mod tests {
 
     #[test]
     fn a_seed_has_the_schedule_that_it_always_had() {
-        let schedule = schedule(&chaos(42, 1, 10_000, None), &members(2));
-        let lines: Vec<String> = schedule
-            .iter()
-            .map(|it| format!("{:?} {} for {:?}", it.at, it.text(&members(2)), it.lasts))
-            .collect();
+        let lines = describe(&chaos(42, 1, 10_000, None), &members(2));
         insta::assert_snapshot!(lines.join("\n"));
     }
 
     #[test]
     fn nothing_happens_where_nobody_may_be_struck() {
-        assert_eq!(schedule(&chaos(1, 2, 1000, None), &members(2)), []);
-        assert_eq!(schedule(&chaos(1, 0, 1000, None), &[]), []);
+        assert!(schedule(&chaos(1, 2, 1000, None), &members(2)).is_empty());
+        assert!(schedule(&chaos(1, 0, 1000, None), &[]).is_empty());
     }
 
     proptest! {
         #[test]
         fn the_same_seed_gives_the_same_schedule(seed: u64, count in 1usize..6, every in 1u64..20_000) {
             let chaos = chaos(seed, 1, every.max(100), None);
-            prop_assert_eq!(schedule(&chaos, &members(count)), schedule(&chaos, &members(count)));
+            prop_assert_eq!(describe(&chaos, &members(count)), describe(&chaos, &members(count)));
         }
 
         #[test]
@@ -213,7 +237,7 @@ mod tests {
                     .map(|other| other.victim.as_str())
                     .chain([strike.victim.as_str()])
                     .collect();
-                prop_assert!(count - down.len() >= least.min(count), "{:?}", schedule);
+                prop_assert!(count - down.len() >= least.min(count), "{:?}", describe(&chaos, &members(count)));
             }
         }
     }

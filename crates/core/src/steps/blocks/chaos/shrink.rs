@@ -1,15 +1,17 @@
 //! Runs or prints only some faults of a schedule, for `kitchen test --shrink`.
 
+use std::any::Any;
 use std::sync::Arc;
 
-use super::schedule::{Strike, schedule};
+use super::ChaosStep;
+use super::schedule::{Chaos, Strike, strikes};
 use crate::matrix::{Action, Step, StepNode, each};
 use crate::plan::{Item, Task};
 
 use crate::steps::faults::step::{format_exactly, format_keys};
 
 /// One fault in the schedule of a `chaos` step.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Suspect {
     step: Arc<Step>,
     strike: Strike,
@@ -24,15 +26,11 @@ impl Suspect {
                 continue;
             };
             each(node, &mut |step| {
-                if let Action::Chaos(chaos) = &step.action {
-                    all.extend(
-                        schedule(chaos, &step.groups.concat())
-                            .into_iter()
-                            .map(|strike| Self {
-                                step: step.clone(),
-                                strike,
-                            }),
-                    );
+                if let Some(chaos) = find_chaos(step) {
+                    all.extend(strikes(chaos, &step.groups.concat()).map(|strike| Self {
+                        step: step.clone(),
+                        strike,
+                    }));
                 }
             });
         }
@@ -55,7 +53,7 @@ impl Suspect {
         let mut text = String::new();
         for group in these.chunk_by(|a, b| Arc::ptr_eq(&a.step, &b.step)) {
             let step = &group[0].step;
-            let Action::Chaos(chaos) = &step.action else {
+            let Some(chaos) = find_chaos(step) else {
                 continue;
             };
             let place = step
@@ -77,7 +75,7 @@ impl Suspect {
                     "  - steps: [sleep {}, {{step: {:?}{}{lasts}}}]\n",
                     format_exactly(strike.at),
                     strike.text(&step.groups.concat()),
-                    format_keys(&*strike.fault.decode())
+                    format_keys(&*strike.fault)
                 );
             }
         }
@@ -85,11 +83,15 @@ impl Suspect {
     }
 }
 
+fn find_chaos(step: &Step) -> Option<&Chaos> {
+    let behavior: &dyn Any = step.behavior();
+    Some(&behavior.downcast_ref::<ChaosStep>()?.chaos)
+}
+
 fn reduced(node: &StepNode, these: &[Suspect]) -> StepNode {
     match node {
         StepNode::Step(step) => {
-            let mut new = Step::clone(step);
-            let Action::Chaos(chaos) = &mut new.action else {
+            let Some(mut chaos) = find_chaos(step).cloned() else {
                 return node.clone();
             };
             chaos.only = Some(
@@ -99,7 +101,10 @@ fn reduced(node: &StepNode, these: &[Suspect]) -> StepNode {
                     .map(|it| it.strike.at)
                     .collect(),
             );
-            StepNode::Step(Arc::new(new))
+            StepNode::Step(Arc::new(Step {
+                action: Action::new(ChaosStep { chaos }),
+                ..Step::clone(step)
+            }))
         }
         StepNode::Block(block) => block.map_children(|it| reduced(it, these)),
     }

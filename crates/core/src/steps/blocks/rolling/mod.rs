@@ -1,12 +1,16 @@
 //! `rolling`: the same steps for one member after another. `parse` makes the turns, and `turns` runs them.
 
 mod parse;
+mod rules;
 mod turns;
 
+use std::sync::Arc;
+
+use self::rules::Rollout;
 use crate::config::{Map, Node};
-use crate::matrix::Rollout;
 use crate::step::*;
 
+#[derive(Serialize)]
 pub(crate) struct Rolling {
     /// The number of children that undo a turn. They follow the turns, the last one first.
     pub back_count: usize,
@@ -29,7 +33,11 @@ impl DeclareBlock for Rolling {
     };
 
     fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
-        reader.rolling(map, node)
+        reader.rolling(map, node, |rules, mut turns, back| {
+            let back_count = back.len();
+            turns.extend(back);
+            Block::new(Self { back_count, rules }, turns)
+        })
     }
 }
 
@@ -54,6 +62,15 @@ impl DescribeBlock for Rolling {
 
 #[async_trait]
 impl ExecuteBlock for Rolling {
+    fn keep_children(&self, kept: &[Option<StepNode>]) -> Option<Remainder> {
+        let back = &kept[kept.len() - self.back_count..];
+        let rolling = Self {
+            back_count: back.iter().flatten().count(),
+            rules: self.rules.clone(),
+        };
+        Some((&Self::FORM, Arc::new(rolling)))
+    }
+
     async fn run(&self, cx: BlockContext<'_>) -> Result<(), Failure> {
         let (turns, back) = cx.steps.split_at(cx.steps.len() - self.back_count);
         turns::rolling(cx.run, turns, back, &self.rules, cx.scopes).await

@@ -5,10 +5,14 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
+use super::rules::Rollout;
 use crate::config::{Map, Node, Span, Value};
 use crate::matrix::steps::names::{is_pattern, meant};
-use crate::matrix::{Rollout, Shape};
 use crate::step::*;
+use crate::steps::blocks::sequence::Sequence;
+
+/// Makes the block from its rules, its turns and the steps that undo them.
+type MakeBlock = fn(Rollout, Vec<StepNode>, Vec<StepNode>) -> Block;
 
 /// The first three name the steps, and the others apply to the block.
 pub(super) const ROLLING_KEYS: &[Key] = keys! {
@@ -43,7 +47,12 @@ const OWN: [&str; ROLLING_KEYS.len() - 3] = key_names(ROLLING_KEYS.split_at(3).1
 
 impl Reader<'_> {
     /// A turn for each suite that `step` or `over` may mean.
-    pub(super) fn rolling(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
+    pub(super) fn rolling(
+        &mut self,
+        map: &Map,
+        node: &Node,
+        make_block: MakeBlock,
+    ) -> Option<Parsed> {
         let entry = map.get("rolling")?;
         let span = entry.key;
         let keys = match entry.node.as_str() {
@@ -100,7 +109,7 @@ impl Reader<'_> {
             map,
             node,
             &["rolling"],
-            into_content(names, [turns, back], rules, span),
+            into_content(names, [turns, back], rules, span, make_block),
         )
     }
 
@@ -219,9 +228,7 @@ impl Reader<'_> {
     }
 
     fn named(&self, name: String, steps: Vec<Parsed>, span: Span) -> Parsed {
-        let content = Content::new(steps, |content, cast| {
-            Shape::Sequence(Parsed::resolve_all(&content.children, cast))
-        });
+        let content = Content::of_block(Sequence, steps);
         Parsed::named_block(name, self.sources.origin(span), content)
     }
 }
@@ -276,6 +283,7 @@ fn into_content(
     [turns, back]: [Vec<(String, Parsed)>; 2],
     rules: Rollout,
     span: Span,
+    make_block: MakeBlock,
 ) -> Content {
     let (count, written) = (
         turns.len(),
@@ -298,11 +306,7 @@ fn into_content(
                 .filter_map(|index| content.children[index].on(cast))
                 .collect()
         });
-        Shape::Rolling {
-            turns,
-            back,
-            rules: rules.clone(),
-        }
+        make_block(rules.clone(), turns, back)
     });
     (content.suites, content.names) = (suites, written);
     content

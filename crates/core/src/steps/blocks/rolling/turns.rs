@@ -7,7 +7,8 @@ use futures::StreamExt;
 use jiff::Timestamp;
 use tokio::sync::Mutex;
 
-use crate::matrix::{Rollout, Window};
+use super::rules::Rollout;
+use crate::matrix::Window;
 use crate::plan::title::title;
 use crate::step::*;
 

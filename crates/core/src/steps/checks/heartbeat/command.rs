@@ -10,9 +10,9 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::asker::Http;
+use super::keys::Heartbeat;
 use super::pace::{self, Reply};
 use super::record::Record;
-use crate::matrix::Heartbeat;
 use crate::step::dialer::{Target, bracket_ipv6};
 use crate::step::*;
 use crate::steps::checks::http::Question;

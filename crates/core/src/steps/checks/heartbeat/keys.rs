@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::matrix::{Heartbeat, Probe};
 use crate::step::*;
 use crate::steps::checks::http::{HTTP_BODY, HTTP_STATUS};
 use crate::steps::checks::https::{CA_FILE, INSECURE, Trust};
+use crate::verdict::rules::heartbeat::Limits;
 
 pub(super) const KEYS: &[Key] = keys! {
     /// A URL that must answer.
@@ -48,6 +48,43 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const PROBES: [&str; 4] = key_names(KEYS);
 
 /// The settings of a heartbeat.
+/// A question that is asked over and over, by the suite of its step or by the workstation.
+#[derive(Serialize, Clone)]
+pub(crate) struct Heartbeat {
+    /// What is asked.
+    pub probe: Probe,
+    /// From one question to the next, however late answers are.
+    pub every: Duration,
+    /// So many questions; none: until the steps beside it end.
+    pub count: Option<u64>,
+    /// At most so many unanswered questions at once; further ones wait, and count as late.
+    pub concurrency: usize,
+    /// An answer that takes longer is lost.
+    pub timeout: Duration,
+    #[serde(flatten)]
+    pub limits: Limits,
+}
+
+/// A question. Texts may hold expressions.
+#[derive(Serialize, Clone)]
+pub(crate) enum Probe {
+    /// A request that must be answered with a status below 400, or with `status` and `body` where
+    /// given.
+    Http {
+        url: String,
+        /// GET, HEAD, POST, …
+        method: String,
+        /// The status asked for.
+        status: Option<u16>,
+        /// The body matches this regular expression.
+        body: Option<String>,
+    },
+    /// A connection to `HOST:PORT`.
+    Tcp(String),
+    /// A command that must exit with 0.
+    Exec(String),
+}
+
 pub(super) fn read_heartbeat(
     fields: &mut Fields<'_, '_>,
     trust: &mut Trust,
@@ -80,9 +117,11 @@ pub(super) fn read_heartbeat(
         count: count.map(i64::cast_unsigned),
         concurrency: concurrency.into(),
         timeout: fields.span("timeout").unwrap_or(TIMEOUT),
-        allow_failures: fields.number::<u32>("allow_failures").map(u64::from),
-        max_outage: fields.duration("max_outage"),
-        max_latency: fields.span("max_latency"),
+        limits: Limits {
+            allow_failures: fields.number::<u32>("allow_failures").map(u64::from),
+            max_outage: fields.duration("max_outage"),
+            max_latency: fields.span("max_latency"),
+        },
     })
 }
 

@@ -17,9 +17,9 @@ pub(super) use send::ask_once;
 
 use banquet_sdk::wording::time;
 
+use self::keys::{Heartbeat, Probe};
 use super::http::find_target;
 use super::https::Trust;
-use crate::matrix::{Heartbeat, Probe};
 use crate::plan::url::RequestUrl;
 use crate::step::*;
 use crate::timeline::{Availability, Observed};
@@ -27,6 +27,7 @@ use crate::verdict::rules::heartbeat::{claimed_outage, demands, find_blind_stall
 use crate::verdict::rules::stalls::undecided;
 use crate::verdict::rules::statistics::Statistics;
 
+#[derive(Serialize)]
 pub(crate) struct HeartbeatStep {
     pub beat: Heartbeat,
     pub trust: Trust,
@@ -90,14 +91,14 @@ impl Describe for HeartbeatStep {
             Some(count) => text += &format!(", {count} times"),
             None => text += ", until the steps end",
         }
-        match (beat.allow_failures, beat.max_outage) {
+        match (beat.limits.allow_failures, beat.limits.max_outage) {
             (None, Some(_)) => {}
             (allowed, _) => text += &format!(", at most {} lost", allowed.unwrap_or(0)),
         }
-        if let Some(outage) = beat.max_outage {
+        if let Some(outage) = beat.limits.max_outage {
             text += &format!(", no outage above {}", time(outage));
         }
-        if let Some(latency) = beat.max_latency {
+        if let Some(latency) = beat.limits.max_latency {
             text += &format!(", p99 at most {}", time(latency));
         }
         vec![text]
@@ -160,7 +161,7 @@ impl Execute for HeartbeatStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (beat, scope, evidence) = (&self.beat, cx.scope, cx.evidence());
         let statistics =
-            Statistics::new(clock::micros(beat.every)).with_max_outage(beat.max_outage);
+            Statistics::new(clock::micros(beat.every)).with_max_outage(beat.limits.max_outage);
         let mut record = Record::new(cx, statistics);
         let (began, outer) = (record.began, scope.enough.clone().unwrap_or_default());
         let mut sent = scope
@@ -223,14 +224,14 @@ impl HeartbeatStep {
         let (beat, statistics, evidence) = (&self.beat, &record.statistics, record.evidence);
         let around = evidence.circumstances(record.began);
         demands(
-            beat,
+            &beat.limits,
             statistics,
             &evidence.disturbances(record.began),
             &around.stalls,
             is_back,
         )?;
-        let unsteady = find_unsteady(beat, statistics, &around);
-        let blind = find_blind_stalls(beat, statistics, &around);
+        let unsteady = find_unsteady(&beat.limits, statistics, &around);
+        let blind = find_blind_stalls(&beat.limits, statistics, &around);
         let unobserved = blind.iter().map(|it| it.length()).sum();
         let hit_an_outage = statistics.outages().iter().any(|it| it.touches(&blind));
         if unsteady.is_none() && (hit_an_outage || evidence.was_fault_in_force(&blind)) {
@@ -240,7 +241,7 @@ impl HeartbeatStep {
             began: record.began,
             requests: statistics.sent(),
             interval: clock::micros(beat.every),
-            max_outage: claimed_outage(beat),
+            max_outage: claimed_outage(&beat.limits),
             has_changes: !around.changes.is_empty(),
             unobserved,
             unsteady,

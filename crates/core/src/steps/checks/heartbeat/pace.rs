@@ -10,9 +10,9 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::Instant;
 
+use super::keys::Heartbeat;
 use super::record::{OFTEN, Record};
 use crate::event::Sample;
-use crate::matrix::Heartbeat;
 use crate::step::clock::micros;
 use crate::step::*;
 

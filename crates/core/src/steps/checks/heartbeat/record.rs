@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::keys::{Heartbeat, Probe};
 use crate::event::Sample;
-use crate::matrix::{Heartbeat, Probe};
 use crate::step::clock::micros;
 use crate::step::*;
 use crate::timeline::Period;
@@ -78,7 +78,7 @@ impl<'a> Record<'a> {
 
     pub fn can_still_pass(&self, beat: &Heartbeat) -> bool {
         can_still_pass(
-            beat,
+            &beat.limits,
             &self.statistics,
             &self.evidence.stalls().since(self.began),
         )
@@ -98,7 +98,7 @@ impl<'a> Record<'a> {
         };
         let around = self.evidence.circumstances(self.began);
         let awaits = has_spare_time(self.scope)
-            && awaits_steadiness(beat, &self.statistics, &around, waited);
+            && awaits_steadiness(&beat.limits, &self.statistics, &around, waited);
         self.settling = Some((waited, awaits));
         awaits
     }

@@ -12,9 +12,9 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::asker::Http;
+use super::keys::Heartbeat;
 use super::pace::{self, Reply};
 use super::record::Record;
-use crate::matrix::Heartbeat;
 use crate::step::*;
 use crate::steps::checks::http;
 use crate::steps::checks::http::check_answer;

@@ -1,8 +1,8 @@
 //! A member has a new network stack after a restart, so requests `from` it must start again there.
 //! They also start again if their target has another address.
 
+use super::keys::Heartbeat;
 use super::record::Record;
-use crate::matrix::Heartbeat;
 use crate::step::*;
 
 /// One period of a heartbeat, which ends when its path is outdated.

@@ -10,11 +10,11 @@ use tokio::process::{Child, Command};
 
 use super::asker::{ASKER, Http, Task};
 use super::command::{ask_by_command, request_command};
+use super::keys::{Heartbeat, Probe};
 use super::record::{OFTEN, Record};
 use super::relay::RelayedRequest;
 use super::restart::Period;
 use crate::event::Sample;
-use crate::matrix::{Heartbeat, Probe};
 use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target, parse_url};
 use crate::step::probe::Seen;
 use crate::step::*;

@@ -14,8 +14,6 @@ mod trials;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
 use crate::plan::and_more;
 use crate::step::*;
 use crate::steps::work::client::Client;
@@ -29,7 +27,7 @@ use network::{Network, Selection, find_suites};
 use recording::recall_or_record;
 use trials::{Program, Trials};
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 pub(crate) struct SweepStep {
     contract: Contract,
     program: Program,

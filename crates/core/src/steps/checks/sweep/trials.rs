@@ -3,7 +3,6 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::naming::{Named, Sighting};
@@ -21,7 +20,7 @@ use crate::verdict::text::count_of;
 const ATTEMPTS: u32 = 4;
 const PATIENCE: Duration = Duration::from_millis(400);
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 pub(super) struct Program {
     pub faults: Vec<MessageFault>,
     pub rules: Rules,

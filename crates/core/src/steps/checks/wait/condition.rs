@@ -1,9 +1,5 @@
 //! Reads and describes the condition of a `wait`.
 
-use serde::{Deserialize, Serialize};
-
-use super::service::Goal;
-use crate::matrix::Condition;
 use crate::step::*;
 use crate::steps::checks::https::Trust;
 
@@ -18,42 +14,47 @@ pub(super) const CONDITIONS: &[&str] = &[
     "exit_code",
 ];
 
-/// The keys for which the released `Condition` has no place.
-#[derive(PartialEq, Serialize, Deserialize)]
-#[serde(untagged)]
-pub(crate) enum AddedKeys {
-    Service(Goal),
-    Https(Trust),
+/// What `wait` waits for.
+#[derive(Serialize)]
+pub(crate) enum Condition {
+    /// The member accepts connections on this port.
+    Port(u16),
+    /// A GET answers with a status below 400, or with `status` and `body` where given.
+    Http {
+        /// URL, or a path of the member (`/health`, `:8080/health`); may hold expressions.
+        url: String,
+        /// The status asked for.
+        status: Option<u16>,
+        /// The body matches this regular expression.
+        body: Option<String>,
+    },
+    /// This command exits with 0 on the member; may hold expressions. Empty: the health check of a
+    /// service.
+    Command(String),
+    /// This file exists on the member; may hold expressions.
+    File(String),
+    /// A line of this file on the member matches.
+    Log {
+        /// Path on the member; may hold expressions. Empty: the output of a service.
+        file: String,
+        matches: String,
+    },
 }
 
-impl Default for AddedKeys {
-    fn default() -> Self {
-        Self::Service(Goal::default())
+impl Condition {
+    /// Whether it asks for the health or the output of a service.
+    pub fn is_of_service(&self) -> bool {
+        matches!(self, Self::Command(text) | Self::Log { file: text, .. } if text.is_empty())
     }
 }
 
-impl AddedKeys {
-    pub fn new(goal: Goal, trust: Trust) -> Self {
-        if trust == Trust::default() {
-            Self::Service(goal)
-        } else {
-            Self::Https(trust)
-        }
-    }
-
-    pub fn goal(&self) -> Goal {
-        match self {
-            Self::Service(goal) => *goal,
-            Self::Https(_) => Goal::default(),
-        }
-    }
-
-    pub fn trust(&self) -> Trust {
-        match self {
-            Self::Service(_) => Trust::default(),
-            Self::Https(trust) => trust.clone(),
-        }
-    }
+/// Refines the condition for the health of a service.
+#[derive(Clone, Copy, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Goal {
+    Healthy,
+    Ports,
+    ExitCode(u8),
 }
 
 pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {

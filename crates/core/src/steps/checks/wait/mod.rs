@@ -11,20 +11,20 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 
-use self::condition::{AddedKeys, CONDITIONS, describe_condition, read_condition, read_goal};
-use self::service::Goal;
+use self::condition::{CONDITIONS, Condition, Goal, describe_condition, read_condition, read_goal};
 use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
 use super::https::{CA_FILE, INSECURE, Trust};
-use crate::matrix::Condition;
 use crate::step::*;
 use crate::verdict::rules::stalls;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
+#[derive(Serialize)]
 pub(crate) struct Wait {
-    pub condition: Condition,
-    pub added: AddedKeys,
-    pub interval: Duration,
+    condition: Condition,
+    goal: Goal,
+    trust: Trust,
+    interval: Duration,
 }
 
 impl Declare for Wait {
@@ -92,7 +92,8 @@ impl Declare for Wait {
         let mut trust = Trust::default();
         Ok(Self {
             condition: read_condition(draft.operand, fields, &mut trust)?,
-            added: AddedKeys::new(read_goal(fields), trust),
+            goal: read_goal(fields),
+            trust,
             interval: fields
                 .span("interval")
                 .unwrap_or(Duration::from_millis(500)),
@@ -104,13 +105,13 @@ impl Describe for Wait {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
         match &self.condition {
             Condition::Command(command) if !command.is_empty() => title.shorten(command),
-            condition => describe_condition(condition, self.added.goal()),
+            condition => describe_condition(condition, self.goal),
         }
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
         let (condition, interval) = (
-            describe_condition(&self.condition, self.added.goal()),
+            describe_condition(&self.condition, self.goal),
             time(self.interval),
         );
         planned.describe_member(|_| format!("{condition}, asked every {interval}"))
@@ -129,7 +130,7 @@ impl Describe for Wait {
 
     fn require(&self, requirements: &mut Requirements<'_>) {
         if let Condition::Http { url, .. } = &self.condition {
-            self.added.trust().require_url(url, requirements);
+            self.trust.require_url(url, requirements);
         }
         if self.condition.is_of_service()
             && let Some((step, member)) = requirements.step.zip(requirements.member)
@@ -172,7 +173,7 @@ impl Describe for Wait {
     }
 
     fn awaits_exit(&self) -> bool {
-        matches!(self.added.goal(), Goal::ExitCode(_))
+        matches!(self.goal, Goal::ExitCode(_))
     }
 
     fn awaited_log(&self) -> Option<&str> {
@@ -189,12 +190,12 @@ impl Wait {
             Box::pin(service::wait_for_service(
                 cx,
                 &self.condition,
-                self.added.goal(),
+                self.goal,
                 self.interval,
             ))
             .await
         } else {
-            poll::wait(cx, &self.condition, &self.added.trust(), self.interval).await
+            poll::wait(cx, &self.condition, &self.trust, self.interval).await
         }
     }
 

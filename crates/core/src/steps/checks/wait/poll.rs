@@ -7,9 +7,9 @@ use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_or_false};
 
+use super::condition::Condition;
 use super::listeners::is_loopback_only;
 use super::log_file;
-use crate::matrix::Condition;
 use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_url};
 use crate::step::probe::{Seen, last_line};
 use crate::step::*;

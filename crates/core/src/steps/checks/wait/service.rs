@@ -7,25 +7,14 @@ use banquet_macros::async_trait;
 use banquet_sdk::{Health, Line, Output, OutputPosition};
 use banquet_sdk_tools::tool::plain;
 use regex::Regex;
-use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
 
+use super::condition::{Condition, Goal};
 use super::ports::PortCheck;
-use crate::matrix::Condition;
 use crate::step::*;
 use crate::steps::checks::http::pattern_of_step;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
-
-/// Refines the released condition for the health of a service.
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Goal {
-    #[default]
-    Healthy,
-    Ports,
-    ExitCode(u8),
-}
 
 /// Waits for a `condition` that [is one of services](Condition::is_of_service).
 pub(crate) async fn wait_for_service(

@@ -15,10 +15,8 @@ use std::time::Duration;
 use banquet_history::{Check, Isolation, Model};
 use banquet_sdk::{Shell, wording};
 use banquet_sdk_tools::os;
-use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::matrix::{Checker, Workload};
 use crate::step::*;
 use crate::steps::work::contract::{AGREES, KEEPS, LIMIT, ONCE, READ, RECOVERS, WRITE};
 use crate::timeline::Observed;
@@ -26,26 +24,37 @@ use crate::verdict::rules::workload::Operations;
 use reader::{Reader, WAITING};
 use writers::Writers;
 
+#[derive(Serialize)]
 pub(crate) struct WorkloadStep {
-    pub workload: Workload,
-    pub added: AddedKeys,
-}
-
-/// The keys for which the released `Workload` has no place.
-#[derive(Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct AddedKeys {
+    /// May hold expressions. With `writers`, it is their command `write`.
+    command: String,
+    /// The time from the end of its input to SIGTERM, and from there to SIGKILL.
+    grace: Duration,
+    judge: Judge,
+    /// After this time, a history is undecided.
+    check_timeout: Duration,
     max_outage: Option<Duration>,
-    /// The level of `list-append`. `Workload::check` then has the [`equivalent_command`].
-    isolation: Option<Isolation>,
-    /// If it is set, `Workload::command` has the command `write`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     writers: Option<Writers>,
 }
 
 /// The check that is applied to the history.
-enum Judge<'a> {
+#[derive(Serialize)]
+enum Judge {
+    #[serde(serialize_with = "serialize_model")]
     BuiltIn(Model),
-    Command(&'a str),
+    /// A command of the workstation that reads it from its standard input.
+    Command(String),
+}
+
+fn name_model(model: Model) -> String {
+    match model {
+        Model::ListAppend(level) => format!("list-append: {}", level.name()),
+        _ => model.name().into(),
+    }
+}
+
+fn serialize_model<S: serde::Serializer>(model: &Model, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&name_model(*model))
 }
 
 const LIST_APPEND: Key = Key::new(
@@ -81,49 +90,62 @@ impl Declare for WorkloadStep {
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
         let writers = Writers::read(fields, draft.is_beside)?;
-        let (workload, isolation) = read_workload(fields, writers.as_ref())?;
+        let write = writers
+            .as_ref()
+            .map(|writers| writers.contract.write.clone());
+        let command = write.or_else(|| fields.command("command")).ok_or_else(|| {
+            incomplete(
+                "a workload without a `command`",
+                "write `workload: {command: COMMAND}`, or `workload: {write: COMMAND, read: COMMAND}`",
+            )
+        })?;
+        let grace = fields.span("grace").unwrap_or(Duration::from_secs(10));
+        let judge = match writers {
+            Some(_) => Judge::BuiltIn(Model::Keys(Check::Set)),
+            None => read_check(fields)?,
+        };
         draft.from = fields.text("from");
         draft.remove_common_limit();
         Ok(Self {
-            workload,
-            added: AddedKeys {
-                max_outage: fields.duration("max_outage"),
-                writers,
-                isolation,
-            },
+            command,
+            grace,
+            judge,
+            check_timeout: fields
+                .span("check_timeout")
+                .unwrap_or(Duration::from_secs(60)),
+            max_outage: fields.duration("max_outage"),
+            writers,
         })
     }
 }
 
 impl Describe for WorkloadStep {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
-        title.shorten(&self.workload.command)
+        title.shorten(&self.command)
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        if let Some(writers) = &self.added.writers {
+        if let Some(writers) = &self.writers {
             return vec![writers.contract.describe(planned.step)];
         }
-        let check = match self.judge() {
-            Judge::BuiltIn(Model::ListAppend(level)) => &format!("list-append: {}", level.name()),
-            Judge::BuiltIn(check) => check.name(),
+        let check = match &self.judge {
+            Judge::BuiltIn(model) => &name_model(*model),
             Judge::Command(command) => command,
         };
         let from = planned.step.suite.as_deref().unwrap_or("the workstation");
         let limit = self
-            .added
             .max_outage
             .map(|it| format!(", no outage above {}", wording::time(it)));
         vec![format!(
             "`{}` from {from}, checked by `{check}`{}",
-            self.workload.command,
+            self.command,
             limit.unwrap_or_default()
         )]
     }
 
     fn expression_texts(&self) -> Vec<&str> {
-        match self.judge() {
-            Judge::Command(check) => vec![&self.workload.command, check],
+        match &self.judge {
+            Judge::Command(check) => vec![&self.command, check],
             Judge::BuiltIn(_) => self.command().unwrap_or_default().texts(),
         }
     }
@@ -140,14 +162,14 @@ impl Describe for WorkloadStep {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        Some(match &self.added.writers {
+        Some(match &self.writers {
             Some(writers) => writers.contract.to_command(),
-            None => UserCommand::new(&self.workload.command),
+            None => UserCommand::new(&self.command),
         })
     }
 
     fn deciding_command(&self) -> Option<&str> {
-        match self.judge() {
+        match &self.judge {
             Judge::Command(command) => Some(command),
             Judge::BuiltIn(_) => None,
         }
@@ -164,15 +186,15 @@ impl Execute for WorkloadStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (scope, evidence) = (cx.scope, cx.evidence());
         let operations = Operations::new(
-            self.added.max_outage.map(clock::micros),
+            self.max_outage.map(clock::micros),
             self.deciding_command().is_some(),
         );
         let mut reader = Reader::new(cx, operations)?;
         let mut was_terminated = false;
         let mut own_result = None;
-        match &self.added.writers {
+        match &self.writers {
             Some(writers) => {
-                own_result = Some(writers.run(cx, &mut reader, self.workload.grace).await?);
+                own_result = Some(writers.run(cx, &mut reader, self.grace).await?);
             }
             None => was_terminated = self.record_history(cx, &mut reader).await?,
         }
@@ -207,32 +229,20 @@ impl Execute for WorkloadStep {
             durability::note_kept_writes(cx, began).await;
         }
         match result {
-            Err(failure) if was_terminated => {
-                Err(failure.hint(client::grace_hint(self.workload.grace)))
-            }
+            Err(failure) if was_terminated => Err(failure.hint(client::grace_hint(self.grace))),
             result => result,
         }
     }
 }
 
 impl WorkloadStep {
-    fn judge(&self) -> Judge<'_> {
-        match (&self.workload.check, self.added.isolation) {
-            (Checker::BuiltIn(check), _) => Judge::BuiltIn(Model::Keys(*check)),
-            (Checker::Command(command), Some(level)) if *command == equivalent_command(level) => {
-                Judge::BuiltIn(Model::ListAppend(level))
-            }
-            (Checker::Command(command), _) => Judge::Command(command),
-        }
-    }
-
     /// Runs the client to its end. Returns whether it needed SIGTERM.
     async fn record_history(
         &self,
         cx: StepContext<'_>,
         reader: &mut Reader<'_>,
     ) -> Result<bool, Failure> {
-        let (workload, scope, clock) = (&self.workload, cx.scope, cx.evidence().clock());
+        let (scope, clock) = (cx.scope, cx.evidence().clock());
         if cx.member().is_none() {
             os::needs_unix(
                 "a workload on the workstation",
@@ -245,14 +255,14 @@ impl WorkloadStep {
                 "Use a built-in check.",
             )?;
         }
-        let command = cx.expand_command(&workload.command)?;
+        let command = cx.expand_command(&self.command)?;
         let runner = cx.dialer().open_runner(cx.member(), scope).await?;
         let command = runner.prepare(&command)?;
         let end = reader.recovery.end_of_input.clone();
         let (sender, lines) = mpsc::channel(WAITING);
         // The output of a client that has failed is still read to its end.
         let client =
-            async { Ok(client::run(&runner, &command, workload.grace, clock, sender, &end).await) };
+            async { Ok(client::run(&runner, &command, self.grace, clock, sender, &end).await) };
         let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);
         let finished = reader.finish().await;
         let was_terminated = ran?;
@@ -260,9 +270,9 @@ impl WorkloadStep {
     }
 
     async fn check_history(&self, cx: StepContext<'_>, reader: Reader<'_>) -> Result<(), Failure> {
-        let timeout = self.workload.check_timeout;
-        let command = match self.judge() {
-            Judge::BuiltIn(check) => return check::built_in(cx, check, reader, timeout).await,
+        let timeout = self.check_timeout;
+        let command = match &self.judge {
+            Judge::BuiltIn(check) => return check::built_in(cx, *check, reader, timeout).await,
             Judge::Command(command) => command,
         };
         let run = |scope: Scope| async move {
@@ -308,41 +318,7 @@ const KEYS: &[Key] = keys! {
     RECOVERS;
 };
 
-fn equivalent_command(level: Isolation) -> String {
-    format!("kitchen check --isolation {} -", level.name())
-}
-
-fn read_workload(
-    fields: &mut Fields<'_, '_>,
-    writers: Option<&Writers>,
-) -> Result<(Workload, Option<Isolation>), Incomplete> {
-    let write = writers.map(|writers| writers.contract.write.clone());
-    let command = write.or_else(|| fields.command("command")).ok_or_else(|| {
-        incomplete(
-            "a workload without a `command`",
-            "write `workload: {command: COMMAND}`, or `workload: {write: COMMAND, read: COMMAND}`",
-        )
-    })?;
-    let grace = fields.span("grace").unwrap_or(Duration::from_secs(10));
-    let (check, isolation) = match writers {
-        Some(_) => (Checker::BuiltIn(Check::Set), None),
-        None => read_check(fields)?,
-    };
-    let check_timeout = fields
-        .span("check_timeout")
-        .unwrap_or(Duration::from_secs(60));
-    Ok((
-        Workload {
-            command,
-            grace,
-            check,
-            check_timeout,
-        },
-        isolation,
-    ))
-}
-
-fn read_check(fields: &mut Fields<'_, '_>) -> Result<(Checker, Option<Isolation>), Incomplete> {
+fn read_check(fields: &mut Fields<'_, '_>) -> Result<Judge, Incomplete> {
     let missing = || {
         incomplete(
             "a workload without a `check`",
@@ -360,10 +336,8 @@ fn read_check(fields: &mut Fields<'_, '_>) -> Result<(Checker, Option<Isolation>
                 "write `check: {list-append: serializable}`",
             ));
         }
-        return Ok((
-            Checker::BuiltIn(name.and_then(Check::named).ok_or_else(missing)?),
-            None,
-        ));
+        let check = name.and_then(Check::named).ok_or_else(missing)?;
+        return Ok(Judge::BuiltIn(Model::Keys(check)));
     }
     let mut inner = fields.inner("check").ok_or_else(missing)?;
     let (command, mut levels) = (inner.command("command"), Isolation::ALL.iter().copied());
@@ -373,8 +347,8 @@ fn read_check(fields: &mut Fields<'_, '_>) -> Result<(Checker, Option<Isolation>
     );
     inner.finish("`check`");
     match (command, levels.find(|it| Some(it.name()) == name)) {
-        (Some(command), None) => Ok((Checker::Command(command), None)),
-        (None, Some(level)) => Ok((Checker::Command(equivalent_command(level)), Some(level))),
+        (Some(command), None) => Ok(Judge::Command(command)),
+        (None, Some(level)) => Ok(Judge::BuiltIn(Model::ListAppend(level))),
         (Some(_), Some(_)) => Err(incomplete(
             "a `check` with both `command` and `list-append`",
             "keep one of them",

@@ -5,7 +5,6 @@ use std::time::Duration;
 use banquet_sdk::{Line, Stream};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
-use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
@@ -24,7 +23,7 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of writes of a workload that has no steps beside it.
 const DEFAULT_COUNT: usize = 10;
 
-#[derive(PartialEq, Serialize, Deserialize)]
+#[derive(PartialEq, Serialize)]
 pub(super) struct Writers {
     pub contract: Contract,
     rules: Rules,

@@ -13,6 +13,7 @@ use programs::{Source, Survey};
 
 const SCRIPT: &str = include_str!("clock.sh");
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Clock {
     /// Seconds.
     pub by: i64,

@@ -7,6 +7,7 @@ use crate::step::*;
 
 const SCRIPT: &str = include_str!("fill.sh");
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Fill {
     pub path: String,
     /// Bytes.

@@ -6,6 +6,7 @@ use super::narrowed::{OPTIONAL_SIDES, PORT, narrow};
 use super::shared::{NEEDS_QUEUE, NetworkFault, PERCENT, read_percent};
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Corrupt {
     pub percent: f64,
 }

@@ -10,6 +10,7 @@ use super::shared::NetworkFault;
 use crate::step::*;
 use crate::steps::faults::step::format_exactly;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Delay {
     pub by: Duration,
     pub jitter: Duration,

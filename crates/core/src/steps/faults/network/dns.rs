@@ -6,6 +6,7 @@ use super::narrowed::narrow;
 use super::shared::NetworkFault;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Dns;
 
 impl Declare<Box<dyn Fault>> for Dns {

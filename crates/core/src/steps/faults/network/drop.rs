@@ -6,6 +6,7 @@ use super::narrowed::{OPTIONAL_SIDES, PORT, narrow, read_peers};
 use super::shared::{NetworkFault, PERCENT, read_percent};
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Loss {
     pub percent: f64,
     pub peers: PeerSet,

@@ -7,6 +7,7 @@ use super::narrowed::{OPTIONAL_SIDES, PORT, narrow};
 use super::shared::NetworkFault;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Limit {
     /// Bytes a second.
     pub rate: u64,

@@ -15,13 +15,13 @@ mod shared;
 use crate::step::entry::steps;
 
 steps! {
-    fault corrupt::Corrupt;
+    fault partition::Partition;
     fault delay::Delay;
-    fault dns::Dns;
     fault drop::Loss;
     fault duplicate::Duplicate;
-    fault limit::Limit;
-    fault partition::Partition;
     fault reorder::Reorder;
+    fault corrupt::Corrupt;
+    fault limit::Limit;
     fault reset::Reset;
+    fault dns::Dns;
 }

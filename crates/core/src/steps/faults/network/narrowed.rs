@@ -1,7 +1,5 @@
 //! Limits any network fault to the links between groups, or to ports.
 
-use serde::{Deserialize, Serialize};
-
 use crate::step::*;
 
 pub(super) const PORT: Key = key! {
@@ -12,6 +10,7 @@ pub(super) const PORT: Key = key! {
 /// The syntax of a fault that acts on all peers, or on `A | B` or `A > B`.
 pub(super) const OPTIONAL_SIDES: Syntax = Syntax::Groups(Sides::AtLeastOne);
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Narrowed {
     pub base: Box<dyn Fault>,
     pub extent: Extent,
@@ -26,7 +25,7 @@ pub(crate) struct Extent {
     sides: Vec<Vec<String>>,
 }
 
-/// Reads the sides and `port`. Returns `base` itself if they change nothing, so it is stored as released.
+/// Reads the sides and `port`. Returns `base` itself if they change nothing.
 pub(super) fn narrow(
     base: impl Fault,
     fields: &mut Fields<'_, '_>,
@@ -57,7 +56,15 @@ pub(super) fn read_peers(draft: &Draft<'_>) -> Option<PeerSet> {
     }
 }
 
+impl StoredKind for Narrowed {
+    fn kind(&self) -> &'static str {
+        Self::KIND
+    }
+}
+
 impl Narrowed {
+    pub const KIND: &str = "narrowed";
+
     fn format_ports(&self) -> Option<String> {
         match &self.extent.ports[..] {
             [] => None,
@@ -103,6 +110,10 @@ impl Fault for Narrowed {
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         self.base.undo(target).await
+    }
+
+    fn word(&self) -> &str {
+        self.base.word()
     }
 
     fn label(&self, text: &str) -> String {

@@ -7,6 +7,7 @@ use super::narrowed::{PORT, narrow};
 use super::shared::NetworkFault;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Partition {
     pub is_one_way: bool,
 }

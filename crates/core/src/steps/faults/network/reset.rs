@@ -6,6 +6,7 @@ use super::narrowed::{OPTIONAL_SIDES, PORT, narrow};
 use super::shared::NetworkFault;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Reset;
 
 impl Declare<Box<dyn Fault>> for Reset {

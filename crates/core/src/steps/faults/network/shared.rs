@@ -50,7 +50,7 @@ impl<T: NetworkFault> DescribeFault for T {
 }
 
 #[async_trait]
-impl<T: NetworkFault + EncodeFault> Fault for T {
+impl<T: NetworkFault + StoredKind + Serialize> Fault for T {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         target.update_links().await
     }

@@ -8,7 +8,7 @@ use super::stop::Stop;
 use crate::step::*;
 use crate::steps::faults::process::{PROCESS, Signal};
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Kill(pub PowerOptions);
 
 impl Declare<Box<dyn Fault>> for Kill {

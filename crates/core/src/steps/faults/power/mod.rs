@@ -12,11 +12,11 @@ pub(crate) mod stop;
 use crate::step::entry::steps;
 
 steps! {
+    fault stop::Stop;
+    fault start::Start;
     fault kill::Kill;
-    fault pause::Pause;
     fault reboot::Reboot;
     fault recreate::Recreate;
+    fault pause::Pause;
     fault resume::Resume;
-    fault start::Start;
-    fault stop::Stop;
 }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use banquet_sdk::power_control::PowerFeature;
-use serde::{Deserialize, Serialize};
 
 use crate::step::*;
 use crate::steps::faults::step::format_exactly;
@@ -29,7 +28,7 @@ pub(super) const WAIT: Key = key! {
 };
 
 /// Each step reads only some of them. This is a stored format.
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PowerOptions {
     pub silent: bool,
@@ -37,12 +36,7 @@ pub(crate) struct PowerOptions {
     pub new_address: bool,
     pub skips_wait: bool,
     pub skips_converge: bool,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_anonymous_volumes: bool,
-    /// Whether the step spells out the default. It is a part of stored hashes.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub drops_anonymous_volumes: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub stop_timeout: Option<Duration>,
 }
 

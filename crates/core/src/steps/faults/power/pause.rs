@@ -5,6 +5,7 @@ use banquet_sdk::{Power, Status};
 use crate::step::*;
 use crate::steps::faults::process::{PROCESS, Signal};
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Pause;
 
 impl Declare<Box<dyn Fault>> for Pause {

@@ -6,7 +6,7 @@ use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions, STOP_TIMEOUT};
 use super::stop::Stop;
 use crate::step::*;
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Reboot(pub PowerOptions);
 
 impl Declare for Reboot {

@@ -6,6 +6,7 @@ use super::options::{GRACEFUL, PowerOptions, STOP_TIMEOUT, is_turned_off};
 use super::stop::Stop;
 use crate::step::*;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Recreate(pub PowerOptions);
 
 impl Declare for Recreate {
@@ -30,7 +31,6 @@ impl Declare for Recreate {
             stop_timeout: fields.duration("stop_timeout"),
             skips_converge: is_turned_off(fields, "converge"),
             keeps_anonymous_volumes: volumes == Some("keep"),
-            drops_anonymous_volumes: volumes == Some("drop"),
             ..PowerOptions::default()
         }))
     }

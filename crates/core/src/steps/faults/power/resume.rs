@@ -5,7 +5,7 @@ use banquet_sdk::{Power, Status};
 use super::options::{PowerOptions, WAIT, is_turned_off};
 use crate::step::*;
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Resume(pub PowerOptions);
 
 impl Declare for Resume {

@@ -5,7 +5,7 @@ use banquet_sdk::{Power, Status};
 use super::options::{NEW_ADDRESS, PowerOptions, WAIT, is_turned_off};
 use crate::step::*;
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Start(pub PowerOptions);
 
 impl Declare for Start {

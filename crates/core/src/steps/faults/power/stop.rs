@@ -5,7 +5,7 @@ use banquet_sdk::{Power, Status};
 use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions, STOP_TIMEOUT};
 use crate::step::*;
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Stop(pub PowerOptions);
 
 impl Declare for Stop {

@@ -18,10 +18,17 @@ const QUIT_LIMIT: Duration = Duration::from_secs(2);
 /// The exit code after SIGKILL.
 const KILLED: i32 = 137;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Signal {
     /// `None` means the `process` of the suite, or else the main process.
     pub pattern: Option<String>,
     pub signal: String,
+}
+
+impl StoredKind for Signal {
+    fn kind(&self) -> &'static str {
+        Self::KIND
+    }
 }
 
 impl DescribeFault for Signal {
@@ -57,6 +64,10 @@ impl DescribeFault for Signal {
 
 #[async_trait]
 impl Fault for Signal {
+    fn word(&self) -> &str {
+        if self.freezes() { "pause" } else { "kill" }
+    }
+
     fn label(&self, text: &str) -> String {
         format!("{text} ({})", self.pattern.as_deref().unwrap_or("process"))
     }
@@ -145,6 +156,8 @@ pub(super) const PROCESS: Key = key! {
 };
 
 impl Signal {
+    pub const KIND: &str = "signal";
+
     /// `None` if the step has no `process`.
     pub(super) fn read(fields: &mut Fields<'_, '_>, signal: &str) -> Option<Self> {
         let pattern = fields.pattern("process").filter(|it| it != "false")?;

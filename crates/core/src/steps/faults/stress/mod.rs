@@ -5,6 +5,7 @@ use crate::step::*;
 
 const SCRIPT: &str = include_str!("stress.sh");
 
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Stress {
     /// The number of busy processes.
     pub cpu: u16,

@@ -9,6 +9,7 @@ use crate::matrix::StepOptions;
 use crate::step::*;
 use files::Files;
 
+#[derive(Serialize)]
 pub(crate) struct Converge;
 
 impl Declare for Converge {

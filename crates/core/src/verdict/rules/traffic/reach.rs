@@ -352,7 +352,7 @@ mod tests {
     use crate::timeline::checks::Viewpoint;
     use crate::timeline::traffic::{Link, Lookups, TrafficPeriod};
     use crate::timeline::{Entry, Observed};
-    use crate::verdict::rules::{Evidence, FaultSpan, Observation};
+    use crate::verdict::rules::evidence::Evidence;
 
     /// There are three periods: app connects to db, db goes down, and db is off.
     fn find_with_lookup_in(period: usize, check_began: u64) -> Finding {
@@ -388,6 +388,7 @@ mod tests {
             from: 20,
             undo_began: None,
             until: Some(30),
+            properties: Default::default(),
         };
         let check = Observation {
             step: vec![1],
@@ -399,14 +400,14 @@ mod tests {
             began: check_began,
             ended: 30,
             failure: None,
+            properties: Default::default(),
         };
-        let released = Evidence {
+        let evidence = Evidence {
             faults: vec![span],
             observations: vec![check],
-            facts: Vec::new(),
+            entries: timeline.into(),
+            ..Evidence::default()
         };
-        let mut evidence = crate::compat::evidence::read_evidence(None, released);
-        evidence.entries = timeline.into();
         let span = &evidence.faults[0];
         find_contact(
             &Measurements::new(&evidence),
