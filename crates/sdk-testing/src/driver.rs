@@ -3,7 +3,8 @@
 use std::pin::pin;
 use std::task::Poll;
 
-use banquet_sdk::{ErrorKind, Exec, Peer, Peers, Power, Status};
+use banquet_sdk::power_control::Switch;
+use banquet_sdk::{ErrorKind, Exec, Feature, Peer, Peers, Power, Status};
 use futures::future::try_join_all;
 use tokio::time::Instant;
 
@@ -351,7 +352,6 @@ fn peers_of(machines: &[&Machine<'_>], subject: &Subject) -> Peers {
 }
 
 async fn power(subject: &Subject) -> Outcome {
-    let can = subject.driver.capabilities().power;
     let mut machine = subject.machine();
     machine.create().await?;
     for (action, after) in [
@@ -363,12 +363,13 @@ async fn power(subject: &Subject) -> Outcome {
         (Power::Pause, Status::Paused),
         (Power::Resume, Status::Running),
     ] {
+        let switch = Switch::Plain(action);
         let done = subject
             .driver
-            .power(&machine.cx, &mut machine.state, action)
+            .switch(&machine.cx, &mut machine.state, switch)
             .await;
-        let lacks = subject.driver.lacks_power(&machine.cx, action);
-        if can.contains(&action) && lacks.is_none() {
+        let lacks = subject.driver.lacks(&machine.cx, Feature::Power(switch));
+        if subject.driver.can_switch(switch) && lacks.is_none() {
             done.during(&format!("{action:?}"))?;
             machine
                 .expect_status(after, &format!("after {action:?}"))

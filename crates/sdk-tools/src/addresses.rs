@@ -8,7 +8,7 @@ use banquet_sdk::{Connection, Error, Exec, ExitStatus, Result, Shell, Stdin};
 use crate::process::{self, Collect};
 
 /// The key of the state in which a driver can list addresses that lead to the machine, such as a
-/// floating one. Unlike `Driver::addresses`, it also works for a driver in another process.
+/// floating one. Unlike `Network::addresses`, it also works for a driver in another process.
 pub const STATE_KEY: &str = "addresses";
 
 /// The files below `/proc` or `/proc/PID` that list the addresses of a network namespace.

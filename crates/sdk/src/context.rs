@@ -125,7 +125,7 @@ pub struct Context {
     /// Variables for every process of the user's: instance, suite, platform, peers.
     pub environment: Environment,
     /// Words before a command of the workstation so that it reaches the members' addresses
-    /// ([`Driver::local_prefix`](crate::Driver::local_prefix)); mostly none.
+    /// ([`Routes::local_prefix`](crate::Routes::local_prefix)); mostly none.
     pub local_prefix: Vec<String>,
     /// The instance's transport and its settings; none in calls of the transport itself.
     pub transport: Option<(Arc<dyn Transport>, Arc<Section>)>,

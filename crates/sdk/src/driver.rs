@@ -1,27 +1,25 @@
 //! The contract of a driver, which creates, switches and removes machines.
 
 use std::borrow::Cow;
-use std::net::IpAddr;
-use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::error::Finding;
-use crate::link_control::LinkControl;
+use crate::main_process::MainProcess;
 use crate::monitor::Monitoring;
-use crate::power_control::PowerControl;
+use crate::network::PlainNetwork;
+use crate::power_control::{PowerControl, Shutdown, Switch};
 use crate::{
-    Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Modules,
-    Peers, PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, Status, async_trait,
+    Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Modules, Network,
+    Peers, PluginInfo, Result, Routes, Services, SnapshotControl, Snapshots, State, Status,
+    async_trait,
 };
 
-/// What a driver can do; the plan refuses what it cannot before anything runs.
+/// Facts about a driver and its machines, which hold with any settings.
 #[derive(Clone, Debug, Default)]
 pub struct Capabilities {
-    /// Power actions, as far as the settings allow ([`Driver::lacks_power`]).
-    pub power: Vec<Power>,
     /// Members resolve each other's names without hosts entries.
     pub names_resolve: bool,
     /// The machine is the workstation: the kitchen must not write its files, such as `/etc/hosts`.
@@ -30,8 +28,13 @@ pub struct Capabilities {
     pub transport: Option<Cow<'static, str>>,
     /// The driver answers [`Driver::diff`].
     pub diff: bool,
-    /// How the driver answers [`Driver::snapshot`].
-    pub snapshots: Snapshots,
+    /// Nothing is left of a machine when the workstation loses its power. Its state is then written
+    /// in a faster way, which survives a killed kitchen but not a power cut.
+    pub is_volatile: bool,
+    /// The machines exist without the driver. `kitchen explore` then asks before it breaks them.
+    pub borrows_machines: bool,
+    /// A machine can come back at another address after it was off.
+    pub may_change_address: bool,
 }
 
 /// A change of the power of a machine.
@@ -72,6 +75,21 @@ pub enum InsideFault {
     Signal,
     /// The disk of this directory is filled. It must not be a disk of the host.
     Fill(String),
+}
+
+/// Something that the settings of a driver can rule out: see [`Driver::lacks`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature<'a> {
+    /// A change of power that [`PowerControl::supports`].
+    Power(Switch),
+    /// A network fault.
+    Link(LinkFault),
+    /// Rules for single peers and ports, if [`Network::takes_peer_rules`].
+    PeerRules,
+    /// A fault inside the machine, whatever its converge does.
+    Inside(&'a InsideFault),
+    /// Saved disks, if the driver has [`Driver::snapshots`].
+    Snapshots,
 }
 
 /// A resource that bears this program's labels.
@@ -123,24 +141,16 @@ impl Orphan {
 
 /// Makes and removes machines. Every call may be cancelled at any await and leaves nothing that
 /// [`Driver::destroy`] does not find.
+///
+/// Further abilities are small traits, which accessors such as [`Driver::power`] return. A plugin in
+/// another process can offer only power, network, routes and snapshots.
 #[async_trait]
 pub trait Driver: Send + Sync {
     /// The name of the plugin, and the keys of its settings.
     fn info(&self) -> PluginInfo;
 
-    /// The optional features that the driver has.
+    /// Facts about the driver and its machines.
     fn capabilities(&self) -> Capabilities;
-
-    /// Whether nothing is left of a machine when the workstation loses its power. Its state is then
-    /// written in a faster way, which survives a killed kitchen but not a power cut.
-    fn is_volatile(&self) -> bool {
-        false
-    }
-
-    /// Whether its machines exist without it. `kitchen explore` then asks before it breaks them.
-    fn borrows_machines(&self) -> bool {
-        false
-    }
 
     /// Checks the settings before anything runs. The kitchen has already checked their types and
     /// [`PluginInfo::paths`]. It must not contact a machine.
@@ -152,6 +162,11 @@ pub trait Driver: Send + Sync {
     /// `plan` and the run show them as warnings. It must not contact a machine.
     fn warnings(&self, _cx: &Context) -> Vec<Error> {
         Vec::new()
+    }
+
+    /// The reason why these settings rule the feature out, if they do. It must not contact a machine.
+    fn lacks(&self, _cx: &Context, _feature: Feature<'_>) -> Option<Error> {
+        None
     }
 
     /// Defaults that depend on the project, for keys that `settings` lacks.
@@ -202,84 +217,6 @@ pub trait Driver: Send + Sync {
     /// Whether the machine exists.
     async fn status(&self, cx: &Context, state: &State) -> Result<Status>;
 
-    /// Switches the machine.
-    async fn power(&self, _cx: &Context, _state: &mut State, power: Power) -> Result<()> {
-        let word = format!("{power:?}").to_lowercase();
-        Err(Error::unsupported(format!(
-            "driver {} cannot {word}",
-            self.info().name
-        )))
-    }
-
-    /// The reason why these settings prevent the action, although [`Capabilities::power`] has it.
-    /// None if the action is possible.
-    fn lacks_power(&self, _cx: &Context, _power: Power) -> Option<Error> {
-        None
-    }
-
-    /// Replaces the network faults of the machine by `wanted`. The kitchen must still reach the
-    /// machine. Returns false if the driver leaves this to the kitchen, which then runs a script
-    /// behind [`Driver::network_prefix`] or on the machine.
-    async fn links(&self, _cx: &Context, _state: &mut State, _wanted: &Links) -> Result<bool> {
-        Ok(false)
-    }
-
-    /// The reason why this network fault is impossible, if that is known before the machines exist.
-    fn lacks_link(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
-        None
-    }
-
-    /// Why its machines cannot have this fault with these settings, whatever their converge does.
-    fn lacks_inside(&self, _cx: &Context, _fault: &InsideFault) -> Option<Error> {
-        None
-    }
-
-    /// Words to put before a command of the workstation so that it runs in the network of the
-    /// machine itself and may change it; none if only commands on the machine can do that.
-    async fn network_prefix(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
-        Ok(None)
-    }
-
-    /// Words to put before a command of the workstation so that it reaches the members' addresses;
-    /// empty if it reaches them directly.
-    async fn local_prefix(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
-        Ok(Vec::new())
-    }
-
-    /// Whether a command of the workstation, behind [`Driver::local_prefix`], reaches the `address`
-    /// of the machine. None if the driver does not know.
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(None)
-    }
-
-    /// Whether a machine can come back at another address after it was off.
-    fn may_change_address(&self) -> bool {
-        false
-    }
-
-    /// Fails with [`Error::unsupported`] if the kitchen will be unable to connect to ports of the
-    /// machine. It is called before a cluster is created, and must create nothing.
-    async fn check_port_access(&self, _cx: &Context) -> Result<()> {
-        Ok(())
-    }
-
-    /// A relay that sends requests from `place`. None if the kitchen gets there by itself, or if
-    /// the driver has no relay.
-    async fn relay(
-        &self,
-        _cx: &Context,
-        _state: &State,
-        _place: RelayPlace,
-    ) -> Result<Option<Arc<dyn Relay>>> {
-        Ok(None)
-    }
-
-    /// The addresses that lead to the machine, in all families and networks. Network faults cover
-    /// them in addition to the `address` of the state.
-    async fn addresses(&self, _cx: &Context, _state: &State) -> Result<Vec<IpAddr>> {
-        Ok(Vec::new())
-    }
-
     /// Writes `list` to the machine's file of peers, and replaces the kitchen's block in its hosts
     /// file by `hosts`. Returns false if the driver leaves this to the kitchen, which then runs a
     /// script as root over the transport.
@@ -299,11 +236,6 @@ pub trait Driver: Send + Sync {
         Ok(())
     }
 
-    /// The TCP ports of the workstation that lead to this machine.
-    async fn published_ports(&self, _cx: &Context, _state: &State) -> Result<Vec<u16>> {
-        Ok(Vec::new())
-    }
-
     /// Absolute paths on the machine that were written or removed since it was made from its image,
     /// as `docker diff` lists them. A path that ends with `/` stands for all below it (a volume).
     async fn diff(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
@@ -311,32 +243,6 @@ pub trait Driver: Send + Sync {
         Err(Error::unsupported(format!(
             "driver {name} cannot list changed files"
         )))
-    }
-
-    /// Does `action` with a saved disk. Only [`DiskAction::Find`] returns a size, and only saving and
-    /// restoring get the state of the machine.
-    async fn snapshot(
-        &self,
-        _cx: &Context,
-        _state: &mut State,
-        _disk: &Disk,
-        _action: DiskAction,
-    ) -> Result<Option<u64>> {
-        Err(Error::unsupported(format!(
-            "driver {} has no snapshots",
-            self.info().name
-        )))
-    }
-
-    /// Whether what the members share is already as the restore of `disk` needs it. If that is so for
-    /// all members, the restore does not call [`Driver::dissolve`].
-    async fn is_ready_for_restore(&self, _cx: &Context, _disk: &Disk) -> Result<bool> {
-        Ok(false)
-    }
-
-    /// Why it cannot save disks with these settings, although [`Capabilities::snapshots`] says it can.
-    fn lacks_snapshots(&self, _cx: &Context) -> Option<Error> {
-        None
     }
 
     /// A text that changes when a new machine would get another image, such as its digest. Empty if the
@@ -354,48 +260,6 @@ pub trait Driver: Send + Sync {
         )))
     }
 
-    /// If this returns a value, the members are services and not machines. Plugins in other
-    /// processes cannot offer this.
-    fn as_services(&self) -> Option<&dyn Services> {
-        None
-    }
-
-    /// If this returns a value, the driver controls virtual machines from the outside. Plugins in
-    /// other processes cannot offer this.
-    fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
-        None
-    }
-
-    /// If this returns a value, the driver installs hosts of a pool. Plugins in other processes
-    /// cannot offer this.
-    fn as_installer(&self) -> Option<&dyn Installer> {
-        None
-    }
-
-    /// If this returns a value, the driver applies modules. Only built-in drivers can offer this.
-    #[doc(hidden)]
-    fn as_modules(&self) -> Option<&dyn Modules> {
-        None
-    }
-
-    /// If this returns a value, the driver measures the ports and the traffic of its machines. Plugins
-    /// in other processes cannot offer this.
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
-        None
-    }
-
-    /// If this returns a value, network faults can single out links and ports. Plugins in other
-    /// processes cannot offer this.
-    fn as_link_control(&self) -> Option<&dyn LinkControl> {
-        None
-    }
-
-    /// If this returns a value, machines can die silently, move and be replaced. Plugins in other
-    /// processes cannot offer this.
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
-        None
-    }
-
     /// Checks what it needs on the workstation (engine, kernel, tools).
     async fn doctor(&self, _cx: &Context) -> Result<Vec<Finding>> {
         Ok(Vec::new())
@@ -411,6 +275,111 @@ pub trait Driver: Send + Sync {
     /// false if the driver can only destroy an instance as a whole.
     async fn reclaim(&self, _cx: &Context, _orphan: &Orphan) -> Result<bool> {
         Ok(false)
+    }
+
+    /// Switches the machines.
+    fn power(&self) -> Option<&dyn PowerControl> {
+        None
+    }
+
+    /// Sets network faults.
+    fn network(&self) -> &dyn Network {
+        &PlainNetwork
+    }
+
+    /// Leads from the workstation to the machines.
+    fn routes(&self) -> &dyn Routes {
+        &PlainNetwork
+    }
+
+    /// Saves and restores disks.
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        None
+    }
+
+    /// Measures the ports and the traffic of the machines.
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
+        None
+    }
+
+    /// Set if a machine ends with its main process.
+    fn main_process(&self) -> Option<&dyn MainProcess> {
+        None
+    }
+
+    /// Set if the members are services and not machines.
+    fn services(&self) -> Option<&dyn Services> {
+        None
+    }
+
+    /// Controls virtual machines from the outside.
+    fn hypervisor(&self) -> Option<&dyn Hypervisor> {
+        None
+    }
+
+    /// Installs hosts of a pool.
+    fn installer(&self) -> Option<&dyn Installer> {
+        None
+    }
+
+    /// Applies modules of infrastructure as code.
+    fn modules(&self) -> Option<&dyn Modules> {
+        None
+    }
+}
+
+impl dyn Driver + '_ {
+    /// Whether it has [`Driver::power`], and that supports `switch`.
+    pub fn can_switch(&self, switch: Switch) -> bool {
+        self.power().is_some_and(|power| power.supports(switch))
+    }
+
+    /// The plain actions that it supports.
+    pub fn power_actions(&self) -> Vec<Power> {
+        let mut actions = Power::ALL.to_vec();
+        actions.retain(|power| self.can_switch(Switch::Plain(*power)));
+        actions
+    }
+
+    /// Calls [`PowerControl::switch`], or fails if the driver does not support `switch`.
+    pub async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        match (self.power(), switch) {
+            (Some(power), _) if power.supports(switch) => power.switch(cx, state, switch).await,
+            (_, Switch::Plain(power)) => Err(self.cannot(&format!("{power:?}").to_lowercase())),
+            _ => Err(Error::unsupported("the driver does not support this fault")),
+        }
+    }
+
+    /// How it saves disks.
+    pub fn snapshot_kind(&self) -> Snapshots {
+        self.snapshots()
+            .map_or(Snapshots::Unsupported, SnapshotControl::kind)
+    }
+
+    /// Calls [`SnapshotControl::apply`], or fails if the driver has no snapshots.
+    pub async fn snapshot(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        disk: &Disk,
+        action: DiskAction,
+    ) -> Result<Option<u64>> {
+        let Some(snapshots) = self.snapshots() else {
+            let name = self.info().name;
+            return Err(Error::unsupported(format!(
+                "driver {name} has no snapshots"
+            )));
+        };
+        snapshots.apply(cx, state, disk, action).await
+    }
+
+    fn cannot(&self, action: &str) -> Error {
+        Error::unsupported(format!("driver {} cannot {action}", self.info().name))
     }
 }
 

@@ -43,9 +43,9 @@ impl DiskFault {
     }
 }
 
-/// See [`Driver::as_hypervisor`](crate::Driver::as_hypervisor). Such a driver also promises:
+/// See [`Driver::hypervisor`](crate::Driver::hypervisor). Such a driver also promises:
 ///
-/// - [`Driver::links`](crate::Driver::links) works while the machine is off or paused, and the faults
+/// - [`Network::set`](crate::Network::set) works while the machine is off or paused, and the faults
 ///   last across restarts.
 /// - A snapshot of a paused machine includes its memory. Its restore leaves the machine paused, so
 ///   that the kitchen can resume all members together.

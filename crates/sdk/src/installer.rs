@@ -5,7 +5,7 @@ use crate::{Context, Result, State, async_trait};
 /// Replaces the kitchen's expressions, such as `{{peers.db.address}}`, and leaves other braces.
 pub type Expand<'a> = &'a (dyn Fn(&str) -> Result<String> + Sync);
 
-/// Installs hosts. [`Driver::as_installer`](crate::Driver::as_installer) returns it.
+/// Installs hosts. [`Driver::installer`](crate::Driver::installer) returns it.
 #[async_trait]
 pub trait Installer: Send + Sync {
     /// Lines for the plan that name the hosts which `members` would get. It must not contact a

@@ -23,6 +23,7 @@ pub mod main_process;
 mod modules;
 pub mod monitor;
 pub mod names;
+mod network;
 mod output;
 mod peers;
 mod placement;
@@ -30,8 +31,6 @@ pub mod power_control;
 pub mod project_copy;
 mod provisioner;
 mod relay;
-// Shared by the core and the driver `compose`, and not meant for other plugins.
-#[doc(hidden)]
 pub mod releases;
 mod retry;
 mod section;
@@ -48,18 +47,17 @@ pub mod wording;
 pub use async_trait::async_trait;
 pub use batch::{Batch, Machines};
 pub use context::{Context, Mask, Platform, Plugins, Shell};
-pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power};
+pub use driver::{Capabilities, Driver, Feature, InsideFault, Orphan, Power};
 pub use environment::{Environment, Variables};
 pub use error::Finding;
 pub use error::{Error, ErrorKind, Residue, Result};
 pub use hypervisor::{CONSOLE_PREFIX, DiskErrors, DiskFault, Hypervisor};
 pub use installer::{Expand, Installer};
 pub use links::{Delay, Filter, LinkFault, Links};
-pub use local_path::{LocalPath, PathCondition, PathKind};
-// Shared by the core and the driver `terraform`, and not meant for other plugins.
-#[doc(hidden)]
+pub use local_path::{LocalPath, PathKind};
 pub use modules::Modules;
 pub use names::Identity;
+pub use network::{Network, Routes};
 pub use output::{Discard, Line, Output, Stream};
 pub use peers::{Peer, Peers};
 pub use placement::Placement;
@@ -71,7 +69,7 @@ pub use services::{
     Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE, Services,
     UNPUBLISHED_PORTS,
 };
-pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
+pub use snapshot::{Disk, DiskAction, Reads, SnapshotControl, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
 pub use status::Status;
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};

@@ -1,4 +1,4 @@
-//! The contract of a driver that knows over which link a packet comes, and can single out peers and ports.
+//! The values with which a driver's [`Network`](crate::Network) singles out links, peers and ports.
 //!
 //! Create the values with `default()` or `new`, and then set their fields.
 
@@ -6,54 +6,10 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Context, Delay, Error, Links, PortStream, Result, State, async_trait};
+use crate::Delay;
 
 /// An Ethernet address.
 pub type Mac = [u8; 6];
-
-/// See [`Driver::as_link_control`](crate::Driver::as_link_control).
-#[async_trait]
-pub trait LinkControl: Send + Sync {
-    /// Why machines with these settings take no [`PeerRule`]. It must not contact a machine.
-    fn lacks_rules(&self, _cx: &Context) -> Option<Error> {
-        None
-    }
-
-    /// The interfaces of a machine that runs or is paused. `None` if it takes no [`PeerRule`].
-    async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>>;
-
-    /// Like [`Driver::links`](crate::Driver::links), with `rules` in addition.
-    async fn set_rules(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        links: &Links,
-        rules: &[PeerRule],
-    ) -> Result<bool>;
-
-    /// Fails if the rules of a machine that is on no longer act, because a process that held its
-    /// packets has ended.
-    async fn check_rules(&self, _cx: &Context, _state: &State) -> Result<()> {
-        Ok(())
-    }
-
-    /// Whether [`LinkControl::start_tap`] works.
-    #[doc(hidden)]
-    fn has_taps(&self) -> bool {
-        false
-    }
-
-    /// Starts the tap of banquet-helper in the machine's network, and returns its input and output. `None` if the
-    /// machine is off, or has no network of its own.
-    #[doc(hidden)]
-    async fn start_tap(
-        &self,
-        _cx: &Context,
-        _state: &State,
-    ) -> Result<Option<Box<dyn PortStream>>> {
-        Ok(None)
-    }
-}
 
 /// How a machine is attached to its networks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,10 +21,9 @@ pub struct Interfaces {
     pub listed: Vec<IpAddr>,
     /// The source addresses of its frames.
     pub macs: Vec<Mac>,
-    /// Whether it can delay, duplicate, reorder and corrupt outgoing packets as [`Links`] says.
+    /// Whether it can delay, duplicate, reorder and corrupt outgoing packets as [`Links`](crate::Links) says.
     pub can_disturb_outgoing: bool,
     /// Whether [`Effect::Disturb`] on this machine is better than a disturbance at the sender.
-    #[doc(hidden)]
     pub prefers_disturbing_incoming: bool,
     /// Whether its own kernel would have the rules that lose or reject packets, and has none now.
     pub lacks_filter: bool,

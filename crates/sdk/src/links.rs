@@ -6,7 +6,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The network faults that a driver can refuse in [`Driver::lacks_link`](crate::Driver::lacks_link).
+/// The network faults that a driver can refuse in [`Driver::lacks`](crate::Driver::lacks).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum LinkFault {

@@ -60,7 +60,7 @@ pub struct Launch {
     pub phase: Phase,
 }
 
-/// See [`PowerControl::as_main_process`](crate::power_control::PowerControl::as_main_process).
+/// See [`Driver::main_process`](crate::Driver::main_process).
 #[async_trait]
 pub trait MainProcess: Send + Sync {
     /// Whether these settings give the machine a main process that does more than keep it running.

@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 use crate::{Changes, Context, Result, Section, State, async_trait};
 
 /// Applies modules, each of which may create several members or no machine at all.
-/// [`Driver::as_modules`](crate::Driver::as_modules) returns it. All contexts are the driver's.
+/// [`Driver::modules`](crate::Driver::modules) returns it. All contexts are the driver's.
 #[async_trait]
 pub trait Modules: Send + Sync {
     /// Whether the instance has a machine. If not, the kitchen does not connect to it.
@@ -22,7 +22,6 @@ pub trait Modules: Send + Sync {
 
     /// Variables for a command on the workstation. `members` are all that have this driver, and `own`
     /// is the suite to which the command belongs, if any.
-    #[doc(hidden)]
     fn command_variables(
         &self,
         _members: &[(Context, State)],

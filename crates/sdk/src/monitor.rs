@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Context, Result, State, Status, async_trait};
 
-/// See [`Driver::as_monitoring`](crate::Driver::as_monitoring).
+/// See [`Driver::monitoring`](crate::Driver::monitoring).
 pub trait Monitoring: Send + Sync {
     /// A monitor for one instance. It does no work before its first reading.
     fn monitor(&self, effort: Effort) -> Box<dyn Monitor>;

@@ -1,20 +1,42 @@
-//! The contract of a driver that switches machines in more ways than [`Power`](crate::Power) names.
+//! The contract of a driver that switches its machines.
 
 use std::time::Duration;
 
-use crate::main_process::MainProcess;
-use crate::{Context, Error, Result, State, async_trait};
+use crate::{Context, Power, Result, State, async_trait};
 
-/// A call of [`PowerControl`] that settings can rule out.
+/// A request to change the power of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum PowerFeature {
-    /// [`PowerControl::kill_silently`].
+pub enum Switch {
+    /// An action without options. The plugin protocol has only these.
+    Plain(Power),
+    /// Like [`Power::Stop`], and reports how the machine ended. With a time limit, it uses force
+    /// after that time, whatever the settings say.
+    ShutDown(Option<Duration>),
+    /// Like [`Power::Kill`], but no packet tells the peers, such as a FIN or RST.
     SilentKill,
-    /// [`PowerControl::start_at_new_address`].
-    NewAddress,
-    /// [`PowerControl::recreate`].
-    Recreate,
+    /// Starts a machine that is off at another address in each of its networks, and updates the state.
+    /// No member gets the old addresses.
+    StartAtNewAddress,
+    /// The start in the reboot of a service, which runs fewer hooks than a plain one.
+    Restart,
+    /// Replaces a machine that is off by a running one from its image, with the same volumes. A second
+    /// call finishes an interrupted one, even if the machine is absent or runs.
+    Recreate {
+        /// Whether volumes without a name start anew.
+        drops_anonymous_volumes: bool,
+    },
+}
+
+impl Switch {
+    /// The plain action with the same effect on the machine's power.
+    pub fn power(self) -> Power {
+        match self {
+            Self::Plain(power) => power,
+            Self::ShutDown(_) => Power::Stop,
+            Self::SilentKill => Power::Kill,
+            Self::StartAtNewAddress | Self::Restart | Self::Recreate { .. } => Power::Start,
+        }
+    }
 }
 
 /// How a machine or its main process ended after it was asked to.
@@ -33,63 +55,29 @@ pub struct Shutdown {
     pub forced_processes: Vec<String>,
 }
 
-/// See [`Driver::as_power_control`](crate::Driver::as_power_control).
-///
-/// If a call is interrupted, [`Power::Start`](crate::Power::Start) must give a working machine again,
-/// and [`Driver::destroy`](crate::Driver::destroy) must leave nothing.
+/// See [`Driver::power`](crate::Driver::power).
 #[async_trait]
 pub trait PowerControl: Send + Sync {
-    /// Why these settings rule the feature out. It must not contact a machine.
-    fn lacks_feature(&self, _cx: &Context, _feature: PowerFeature) -> Option<Error> {
-        None
+    /// Whether the driver can do this with suitable settings. By default, it has all plain actions.
+    fn supports(&self, switch: Switch) -> bool {
+        matches!(switch, Switch::Plain(_))
     }
 
-    /// Access to the main process, if the driver's machines end with one.
-    fn as_main_process(&self) -> Option<&dyn MainProcess> {
-        None
-    }
-
-    /// Whether writes that were not synced survive a kill, because the host's kernel has them.
-    fn keeps_unsynced_writes(&self) -> bool;
-
-    /// Like [`Power::Stop`](crate::Power::Stop). Returns `None` if the machine was off already.
-    async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>>;
-
-    /// Whether it implements [`PowerControl::shut_down_within`].
-    fn accepts_stop_timeout(&self) -> bool {
-        false
-    }
-
-    /// Like [`PowerControl::shut_down`], but it uses force after `limit`, whatever the settings say.
-    async fn shut_down_within(
-        &self,
-        _cx: &Context,
-        _state: &mut State,
-        _limit: Duration,
-    ) -> Result<Option<Shutdown>> {
-        Err(Error::unsupported(
-            "the driver takes no time limit for one shutdown",
-        ))
-    }
-
-    /// Like [`Power::Kill`](crate::Power::Kill), but no packet tells the peers, such as a FIN or RST.
-    async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()>;
-
-    /// Starts a machine that is off at another address in each of its networks, and updates the state.
-    /// No member gets the old addresses.
-    async fn start_at_new_address(&self, cx: &Context, state: &mut State) -> Result<()>;
-
-    /// Replaces a machine that is off by a running one from its image, with the same volumes. A second
-    /// call finishes an interrupted one, even if the machine is absent or runs.
-    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()>;
-
-    /// Like [`PowerControl::recreate`], but volumes without a name start anew. The default suits a
-    /// driver that has no such volumes.
-    async fn recreate_without_anonymous_volumes(
+    /// Switches the machine. The kitchen asks only for what the driver [supports](Self::supports).
+    /// Only [`Switch::ShutDown`] of a machine that was on returns a value.
+    ///
+    /// If a call is interrupted, [`Power::Start`] must give a working machine again, and
+    /// [`Driver::destroy`](crate::Driver::destroy) must leave nothing.
+    async fn switch(
         &self,
         cx: &Context,
         state: &mut State,
-    ) -> Result<()> {
-        self.recreate(cx, state).await
+        switch: Switch,
+    ) -> Result<Option<Shutdown>>;
+
+    /// Whether writes that were not synced survive a kill, because the host's kernel has them. `None`
+    /// if that depends on the machine.
+    fn keeps_unsynced_writes(&self) -> Option<bool> {
+        None
     }
 }

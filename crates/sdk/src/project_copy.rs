@@ -25,7 +25,6 @@ pub const HAS_HOST_PORTS: &str = "KITCHEN_HAS_HOST_PORTS";
 pub const WRAPPER_CALLS: &str = "calls";
 
 /// Key of the state: the TCP ports that the image of the service exposes. It need not open them.
-#[doc(hidden)]
 pub const IMAGE_PORTS: &str = "image_ports";
 
 /// Who leads a host port to the copy.
@@ -56,7 +55,6 @@ pub struct ServicePort {
     /// Who leads those addresses to the copy.
     pub publisher: Publisher,
     /// The words of the releases that have this port. Empty if the project names no release.
-    #[doc(hidden)]
     pub releases: Vec<Vec<String>>,
 }
 

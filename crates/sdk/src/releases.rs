@@ -28,12 +28,14 @@ pub struct Release {
     pub words: Vec<String>,
     /// The counterpart of the project's directory.
     pub root: PathBuf,
+    /// The `NAME=VALUE` pairs of the words.
     pub variables: BTreeMap<String, String>,
     /// For a commit: the directory that has its whole repository.
     pub export: Option<PathBuf>,
 }
 
 impl Release {
+    /// The files of the project in `root` as they are now.
     pub fn working_tree(root: &Path) -> Self {
         Self {
             root: root.into(),
@@ -62,6 +64,7 @@ impl Release {
         }
     }
 
+    /// Its name, for a sentence.
     pub fn name(&self) -> String {
         Self::describe_words(&self.words)
     }
@@ -70,6 +73,7 @@ impl Release {
 /// A member as one release defines it.
 #[derive(Clone, Debug, Default)]
 pub struct Definition {
+    /// The suite of the member.
     pub suite: String,
     /// The members that it needs, also through others.
     pub dependencies: Vec<String>,
@@ -78,6 +82,7 @@ pub struct Definition {
 /// The members of a cluster in one release.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
+    /// All members that the release has.
     pub members: Vec<Definition>,
     /// See [`Services::variables`](crate::Services::variables).
     pub variables: Value,
@@ -87,6 +92,7 @@ pub struct Layout {
 pub struct Participant {
     /// The driver's context for this member.
     pub cx: Context,
+    /// The member's state, which the driver updates.
     pub state: State,
     /// Whether it gets a new container. Otherwise it is only started, if it is off.
     pub is_changed: bool,
@@ -94,6 +100,7 @@ pub struct Participant {
     pub is_touched: bool,
 }
 
+/// For [`Releases::deploy`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DeployOptions {
     /// Whether the call waits until the members are ready.
@@ -154,7 +161,9 @@ pub trait Releases: Send + Sync {
 /// A part of an upgrade that has not happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outdated {
+    /// What is still as in the earlier release.
     pub message: String,
+    /// What to do.
     pub help: String,
     /// False if it only looks so.
     pub is_certain: bool,

@@ -54,7 +54,7 @@ pub enum OutputPosition {
     After(i128),
 }
 
-/// See [`Driver::as_services`](crate::Driver::as_services). All calls get the driver's context.
+/// See [`Driver::services`](crate::Driver::services). All calls get the driver's context.
 #[async_trait]
 pub trait Services: Send + Sync {
     /// Set if the cluster is a copy of a project that the user also runs by hand.
@@ -63,7 +63,6 @@ pub trait Services: Send + Sync {
     }
 
     /// Set if its services can move between releases of the project.
-    #[doc(hidden)]
     fn as_releases(&self) -> Option<&dyn Releases> {
         None
     }
@@ -123,13 +122,11 @@ pub trait Services: Send + Sync {
     async fn variables_after_update(&self, cx: &Context) -> Result<Value>;
 
     /// Fails unless the service has a volume that can be filled without harm to a disk. It must not contact a machine.
-    #[doc(hidden)]
     fn require_fillable_volumes(&self, _cx: &Context) -> Result<()> {
         Err(Error::unsupported("this driver cannot fill volumes"))
     }
 
     /// Fills these volumes with a file called `file`, or removes that file. The service may be off.
-    #[doc(hidden)]
     async fn set_volumes_full(
         &self,
         cx: &Context,

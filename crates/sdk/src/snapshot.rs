@@ -6,6 +6,30 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::lenient::List;
+use crate::{Context, Result, State, async_trait};
+
+/// See [`Driver::snapshots`](crate::Driver::snapshots).
+#[async_trait]
+pub trait SnapshotControl: Send + Sync {
+    /// How the driver saves disks.
+    fn kind(&self) -> Snapshots;
+
+    /// Does `action` with a saved disk. Only [`DiskAction::Find`] returns a size, and only saving and
+    /// restoring get the state of the machine.
+    async fn apply(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        disk: &Disk,
+        action: DiskAction,
+    ) -> Result<Option<u64>>;
+
+    /// Whether what the members share is already as the restore of `disk` needs it. If that is so for
+    /// all members, the restore does not call [`Driver::dissolve`](crate::Driver::dissolve).
+    async fn is_ready_for_restore(&self, _cx: &Context, _disk: &Disk) -> Result<bool> {
+        Ok(false)
+    }
+}
 
 /// How a driver saves disks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -4,13 +4,14 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
+use banquet_sdk::link_control::{Interfaces, PeerRule};
+use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
-    LocalPath, Orphan, Peers, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, Section,
-    Snapshots, State, Status,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, Links, LocalPath,
+    Network, Orphan, Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Section,
+    SnapshotControl, Snapshots, State, Status,
 };
 use banquet_sdk_tools::links::holders;
 use serde_json::{Map, Value};
@@ -40,6 +41,7 @@ use crate::networks::reach::Destination;
 use crate::networks::{
     addresses, links, namespace, network, project_network, shared_network, subnet,
 };
+use crate::power::control;
 use crate::power::switcher::{self, Switcher};
 use crate::{doctor, helper};
 
@@ -78,12 +80,11 @@ impl Driver for Docker {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             // The engine forgets the name of a container that is off.
             names_resolve: false,
             diff: true,
-            snapshots: Snapshots::Quick,
             transport: Some(self.flavor.name().into()),
+            may_change_address: true,
             ..Capabilities::default()
         }
     }
@@ -218,65 +219,136 @@ impl Driver for Docker {
         Ok(found.as_ref().map_or(Status::Absent, container::status))
     }
 
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        let settings = self.settings(cx).ok()?;
+        match feature {
+            Feature::Power(switch) => control::lacks(&settings, switch),
+            Feature::Link(fault) => {
+                shared_network::refuse_faults(&settings).or_else(|| links::lacks(&settings, fault))
+            }
+            Feature::PeerRules => links::lacks_rules(&settings),
+            Feature::Inside(fault) => inside::lacks(&settings, fault),
+            Feature::Snapshots => None,
+        }
+    }
+
+    async fn write_peers(
+        &self,
+        cx: &Context,
+        state: &State,
+        list: &str,
+        hosts: Option<&str>,
+    ) -> Result<bool> {
+        let engine = self.connect(cx, state).await?;
+        let id = state.str(ID).ok_or_else(not_created)?;
+        let writing = peer_files::write(&engine, &self.shared.reach, cx, id, list, hosts);
+        cx.bounded("writing the peers", writing).await?;
+        Ok(true)
+    }
+
+    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        let id = state.str(ID).ok_or_else(not_created)?;
+        diff::paths(&engine, id).await
+    }
+
+    async fn image_version(&self, cx: &Context) -> Result<String> {
+        let settings = self.settings(cx)?;
+        let (images, platform) = (&self.shared.images, &cx.identity.platform);
+        let mut version = String::new();
+        if settings.is_built() {
+            version.clone_from(&images.plan(cx, &settings, platform).await?.tag);
+        }
+        if !settings.is_built() || settings.image_preparation().is_some() {
+            let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+            let image = settings.image(platform);
+            // `kitchen plan` is no run, and pulls nothing.
+            if settings.pull() == Pull::Always && !cx.identity.run.is_empty() {
+                images.pull(&engine, cx, &settings, &image).await?;
+            }
+            version.extend(
+                snapshot::inspect(&engine, &image)
+                    .await?
+                    .and_then(|it| it.id),
+            );
+        }
+        // The section has only the names of the variables that were expanded.
+        if !settings.findings.values.is_empty() {
+            version
+                .push_str(&blake3::hash(settings.findings.values.join("\0").as_bytes()).to_hex());
+        }
+        Ok(version)
+    }
+
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        let id = state.str(ID).ok_or_else(not_created)?;
+        package::commit(&engine, &cx.identity, id).await
+    }
+
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
         Some(self)
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        if power == Power::Start && state.get(replace::REPLACING).is_some() {
-            return self.recreate(cx, state).await;
-        }
-        let switcher = self.switcher(cx, state).await?;
-        let word = format!("{power:?}").to_lowercase();
-        cx.bounded(
-            &format!("the {word} of the container"),
-            switcher.switch(state, power),
-        )
-        .await?;
-        if matches!(power, Power::Start | Power::Reboot) {
-            self.finish_start(&switcher, state).await?;
-        }
-        Ok(())
-    }
-
-    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        let settings = self.settings(cx).ok()?;
-        shared_network::refuse_faults(&settings).or_else(|| links::lacks(&settings, fault))
-    }
-
-    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        addresses::list(self.look_up(&engine, cx, state).await?).await
-    }
-
-    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
-        let settings = self.settings(cx).ok()?;
-        inside::lacks(&settings, fault)
-    }
-
-    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        let Some(id) = state.str(ID) else {
-            return Ok(None);
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let settings = match self.settings(cx) {
+            Ok(settings) => settings,
+            Err(error) => return Ok(vec![Finding::from(error)]),
         };
-        let found = find::inspect(&engine, id).await?;
-        Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, &found)))
+        let engine = match self.engine(cx, &settings, &State::in_memory()).await {
+            Ok(engine) => engine,
+            Err(error) => return Ok(vec![Finding::from(error)]),
+        };
+        // A cached client does not say whether the engine still answers.
+        match engine.asked.version().await {
+            Ok(_) => {
+                let reported = doctor::report_path(&engine, cx, &settings).await;
+                Ok(reported.err().map(Finding::from).into_iter().collect())
+            }
+            Err(error) => Ok(vec![Finding::from(
+                engine.error("ask for the engine's version", error),
+            )]),
+        }
     }
 
-    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
-        self.set_rules(cx, state, wanted, &[]).await
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        orphans::list(&engine, cx, &settings, &self.shared.images).await
     }
 
-    fn as_link_control(&self) -> Option<&dyn LinkControl> {
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        orphans::reclaim(&engine, cx, orphan).await?;
+        Ok(true)
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
         Some(self)
     }
 
-    fn may_change_address(&self) -> bool {
-        true
+    fn routes(&self) -> &dyn Routes {
+        self
     }
 
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+
+    fn main_process(&self) -> Option<&dyn MainProcess> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Routes for Docker {
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
         let engine = self.connect(cx, state).await?;
         let member = self.look_up(&engine, cx, state).await?;
@@ -311,35 +383,21 @@ impl Driver for Docker {
         })
     }
 
-    async fn write_peers(
-        &self,
-        cx: &Context,
-        state: &State,
-        list: &str,
-        hosts: Option<&str>,
-    ) -> Result<bool> {
-        let engine = self.connect(cx, state).await?;
-        let id = state.str(ID).ok_or_else(not_created)?;
-        let writing = peer_files::write(&engine, &self.shared.reach, cx, id, list, hosts);
-        cx.bounded("writing the peers", writing).await?;
-        Ok(true)
-    }
-
     async fn published_ports(&self, cx: &Context, state: &State) -> Result<Vec<u16>> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         let found = find::noted(&engine, cx, state).await?;
         Ok(found.map(container::published_ports).unwrap_or_default())
     }
+}
 
-    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        let id = state.str(ID).ok_or_else(not_created)?;
-        diff::paths(&engine, id).await
+#[async_trait]
+impl SnapshotControl for Docker {
+    fn kind(&self) -> Snapshots {
+        Snapshots::Quick
     }
 
-    async fn snapshot(
+    async fn apply(
         &self,
         cx: &Context,
         state: &mut State,
@@ -380,79 +438,6 @@ impl Driver for Docker {
             _ => Ok(false),
         }
     }
-
-    async fn image_version(&self, cx: &Context) -> Result<String> {
-        let settings = self.settings(cx)?;
-        let (images, platform) = (&self.shared.images, &cx.identity.platform);
-        let mut version = String::new();
-        if settings.is_built() {
-            version.clone_from(&images.plan(cx, &settings, platform).await?.tag);
-        }
-        if !settings.is_built() || settings.image_preparation().is_some() {
-            let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-            let image = settings.image(platform);
-            // `kitchen plan` is no run, and pulls nothing.
-            if settings.pull() == Pull::Always && !cx.identity.run.is_empty() {
-                images.pull(&engine, cx, &settings, &image).await?;
-            }
-            version.extend(
-                snapshot::inspect(&engine, &image)
-                    .await?
-                    .and_then(|it| it.id),
-            );
-        }
-        // The section has only the names of the variables that were expanded.
-        if !settings.findings.values.is_empty() {
-            version
-                .push_str(&blake3::hash(settings.findings.values.join("\0").as_bytes()).to_hex());
-        }
-        Ok(version)
-    }
-
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        let id = state.str(ID).ok_or_else(not_created)?;
-        package::commit(&engine, &cx.identity, id).await
-    }
-
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
-        Some(self)
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let settings = match self.settings(cx) {
-            Ok(settings) => settings,
-            Err(error) => return Ok(vec![Finding::from(error)]),
-        };
-        let engine = match self.engine(cx, &settings, &State::in_memory()).await {
-            Ok(engine) => engine,
-            Err(error) => return Ok(vec![Finding::from(error)]),
-        };
-        // A cached client does not say whether the engine still answers.
-        match engine.asked.version().await {
-            Ok(_) => {
-                let reported = doctor::report_path(&engine, cx, &settings).await;
-                Ok(reported.err().map(Finding::from).into_iter().collect())
-            }
-            Err(error) => Ok(vec![Finding::from(
-                engine.error("ask for the engine's version", error),
-            )]),
-        }
-    }
-
-    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        orphans::list(&engine, cx, &settings, &self.shared.images).await
-    }
-
-    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        orphans::reclaim(&engine, cx, orphan).await?;
-        Ok(true)
-    }
 }
 
 fn not_created() -> Error {
@@ -460,9 +445,25 @@ fn not_created() -> Error {
 }
 
 #[async_trait]
-impl LinkControl for Docker {
-    fn lacks_rules(&self, cx: &Context) -> Option<Error> {
-        links::lacks_rules(&*self.settings(cx).ok()?)
+impl Network for Docker {
+    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        let Some(id) = state.str(ID) else {
+            return Ok(None);
+        };
+        let found = find::inspect(&engine, id).await?;
+        Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, &found)))
+    }
+
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        addresses::list(self.look_up(&engine, cx, state).await?).await
+    }
+
+    fn takes_peer_rules(&self) -> bool {
+        true
     }
 
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
@@ -481,7 +482,7 @@ impl LinkControl for Docker {
         Ok(interfaces)
     }
 
-    async fn set_rules(
+    async fn set(
         &self,
         cx: &Context,
         state: &mut State,

@@ -4,9 +4,11 @@ use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use banquet_sdk::lenient::Seconds;
+use banquet_sdk::link_control::PeerRule;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, ErrorKind, LinkFault, Links, Peers, PluginInfo, Power,
-    Result, State, Status, async_trait,
+    Capabilities, Context, Driver, Error, ErrorKind, Feature, LinkFault, Links, Network, Peers,
+    PluginInfo, Power, Result, State, Status, async_trait,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -75,14 +77,10 @@ impl Driver for Dummy {
         PluginInfo::of::<Config>("dummy", "machines that are not there").simulated()
     }
 
-    fn is_volatile(&self) -> bool {
-        true
-    }
-
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("dummy".into()),
+            is_volatile: true,
             ..Capabilities::default()
         }
     }
@@ -137,7 +135,53 @@ impl Driver for Dummy {
         })
     }
 
-    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
+    fn lacks(&self, _cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        (feature == Feature::Link(LinkFault::Delay))
+            .then(|| Error::unsupported("driver dummy cannot delay packets"))
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Dummy {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
+        let config: Config = cx.config()?;
+        let action = format!("{power:?}").to_lowercase();
+        config.act(cx, &action, Seconds::default(), false).await?;
+        match power {
+            Power::Stop | Power::Kill => state.set("power", "stopped"),
+            Power::Pause => state.set("power", "paused"),
+            Power::Start | Power::Reboot | Power::Resume => {
+                state.remove("power");
+            }
+        }
+        state.checkpoint()?;
+        Ok(None)
+    }
+}
+
+#[async_trait]
+impl Network for Dummy {
+    async fn set(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        wanted: &Links,
+        _rules: &[PeerRule],
+    ) -> Result<bool> {
         let config: Config = cx.config()?;
         let action = if wanted.is_empty() {
             "mend".into()
@@ -151,23 +195,5 @@ impl Driver for Dummy {
             state.set("links", "broken");
         }
         state.checkpoint().map(|()| true)
-    }
-
-    fn lacks_link(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
-        (fault == LinkFault::Delay).then(|| Error::unsupported("driver dummy cannot delay packets"))
-    }
-
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        let config: Config = cx.config()?;
-        let action = format!("{power:?}").to_lowercase();
-        config.act(cx, &action, Seconds::default(), false).await?;
-        match power {
-            Power::Stop | Power::Kill => state.set("power", "stopped"),
-            Power::Pause => state.set("power", "paused"),
-            Power::Start | Power::Reboot | Power::Resume => {
-                state.remove("power");
-            }
-        }
-        state.checkpoint()
     }
 }

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use aws_sdk_ec2::config::Credentials;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, Orphan, PluginInfo, Power,
-    Result, Snapshots, State, Status, WeakSetting, async_trait,
+    Result, SnapshotControl, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::cloud::ingress;
 use banquet_sdk_tools::weaker;
@@ -73,9 +74,7 @@ impl Driver for Ec2 {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: vec![Power::Stop, Power::Start, Power::Kill, Power::Reboot],
             transport: Some("ssh".into()),
-            snapshots: Snapshots::Slow,
             ..Capabilities::default()
         }
     }
@@ -152,58 +151,6 @@ impl Driver for Ec2 {
         Ok(found.as_ref().map_or(Status::Absent, machine::status))
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        let settings = Settings::of(cx)?;
-        let account = self.account(cx, &settings, state).await?;
-        let id = state.str(ID).map(String::from).ok_or_else(|| {
-            Error::machine("find the machine: it was never created")
-                .hint("Run kitchen create first.")
-        })?;
-        let word = format!("{power:?}").to_lowercase();
-        let switching = power::switch(&account, cx, &settings, state, &id, power);
-        let running = cx
-            .bounded(&format!("the {word} of the machine"), switching)
-            .await?;
-        match running {
-            Some(machine) => machine::note_addresses(&machine, &settings, state),
-            None => Ok(()),
-        }
-    }
-
-    async fn snapshot(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        disk: &Disk,
-        action: DiskAction,
-    ) -> Result<Option<u64>> {
-        let settings = Settings::of(cx)?;
-        let account = self.account(cx, &settings, state).await?;
-        match (action, snapshot::find(&account, cx, disk).await?) {
-            (DiskAction::Save, _) => snapshot::save(&account, cx, &settings, state, disk).await?,
-            (DiskAction::Find, Some(_)) => return Ok(Some(0)),
-            (DiskAction::Remove, Some(image)) => {
-                snapshot::remove(&account, image.image_id().unwrap_or_default()).await?;
-            }
-            (DiskAction::Find | DiskAction::Remove, None) => {}
-            (DiskAction::Restore, Some(image)) => {
-                let mut cx = cx.clone();
-                Arc::make_mut(&mut cx.section)
-                    .values
-                    .insert("image_id".into(), image.image_id().into());
-                if let Some(user) = tags::get(image.tags(), snapshot::USERNAME) {
-                    state.set("username", user);
-                }
-                self.create(&cx, state).await?;
-            }
-            (DiskAction::Restore, None) => return Err(Error::machine("the saved image is gone")),
-            (DiskAction::Export | DiskAction::Import, _) => {
-                return Err(Error::unsupported("an image of EC2 stays in its account"));
-            }
-        }
-        Ok(None)
-    }
-
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let reached = async {
             let settings = Settings::of(cx)?;
@@ -238,6 +185,89 @@ impl Driver for Ec2 {
         cx.bounded(&format!("removing {}", orphan.resource), gone)
             .await?;
         Ok(true)
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        Some(self)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Ec2 {
+    fn supports(&self, switch: Switch) -> bool {
+        matches!(
+            switch,
+            Switch::Plain(Power::Stop | Power::Start | Power::Kill | Power::Reboot)
+        )
+    }
+
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
+        let settings = Settings::of(cx)?;
+        let account = self.account(cx, &settings, state).await?;
+        let id = state.str(ID).map(String::from).ok_or_else(|| {
+            Error::machine("find the machine: it was never created")
+                .hint("Run kitchen create first.")
+        })?;
+        let word = format!("{power:?}").to_lowercase();
+        let switching = power::switch(&account, cx, &settings, state, &id, power);
+        let running = cx
+            .bounded(&format!("the {word} of the machine"), switching)
+            .await?;
+        if let Some(machine) = running {
+            machine::note_addresses(&machine, &settings, state)?;
+        }
+        Ok(None)
+    }
+}
+
+#[async_trait]
+impl SnapshotControl for Ec2 {
+    fn kind(&self) -> Snapshots {
+        Snapshots::Slow
+    }
+
+    async fn apply(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        disk: &Disk,
+        action: DiskAction,
+    ) -> Result<Option<u64>> {
+        let settings = Settings::of(cx)?;
+        let account = self.account(cx, &settings, state).await?;
+        match (action, snapshot::find(&account, cx, disk).await?) {
+            (DiskAction::Save, _) => snapshot::save(&account, cx, &settings, state, disk).await?,
+            (DiskAction::Find, Some(_)) => return Ok(Some(0)),
+            (DiskAction::Remove, Some(image)) => {
+                snapshot::remove(&account, image.image_id().unwrap_or_default()).await?;
+            }
+            (DiskAction::Find | DiskAction::Remove, None) => {}
+            (DiskAction::Restore, Some(image)) => {
+                let mut cx = cx.clone();
+                Arc::make_mut(&mut cx.section)
+                    .values
+                    .insert("image_id".into(), image.image_id().into());
+                if let Some(user) = tags::get(image.tags(), snapshot::USERNAME) {
+                    state.set("username", user);
+                }
+                self.create(&cx, state).await?;
+            }
+            (DiskAction::Restore, None) => return Err(Error::machine("the saved image is gone")),
+            (DiskAction::Export | DiskAction::Import, _) => {
+                return Err(Error::unsupported("an image of EC2 stays in its account"));
+            }
+        }
+        Ok(None)
     }
 }
 

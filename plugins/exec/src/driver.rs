@@ -1,7 +1,7 @@
 //! The workstation as an instance.
 
 use banquet_sdk::{
-    Capabilities, Context, Driver, PluginInfo, Result, State, Status, Stdin, async_trait,
+    Capabilities, Context, Driver, PluginInfo, Result, Routes, State, Status, Stdin, async_trait,
 };
 use banquet_sdk_tools::{process, script};
 use schemars::JsonSchema;
@@ -53,15 +53,22 @@ impl Driver for Exec {
         Ok(())
     }
 
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(true))
-    }
-
     async fn status(&self, _cx: &Context, state: &State) -> Result<Status> {
         Ok(match state.address() {
             Some(_) => Status::Running,
             None => Status::Absent,
         })
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+}
+
+#[async_trait]
+impl Routes for Exec {
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{
     Capabilities, Connection, Context, Driver, Error, LoginCommand, Placement, PluginInfo, Result,
-    State, Status, Target, Transport, async_trait,
+    Routes, State, Status, Target, Transport, async_trait,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -57,12 +57,19 @@ impl Driver for LocalhostDriver {
         driver::Exec.destroy(cx, state).await
     }
 
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(true))
-    }
-
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
         driver::Exec.status(cx, state).await
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+}
+
+#[async_trait]
+impl Routes for LocalhostDriver {
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
     }
 }
 

@@ -63,7 +63,6 @@ impl Inspec {
 
     /// For the verifier `terraform`. It runs only `inspec_tests`, against the target that the setting
     /// `target_options` describes with InSpec's own options.
-    #[doc(hidden)]
     pub fn delegate() -> Self {
         Self {
             is_delegate: true,

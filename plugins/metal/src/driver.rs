@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_macros::async_trait;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Expand, Finding, Installer, Orphan, PluginInfo,
     Power, Result, State, Status,
@@ -120,10 +121,7 @@ impl Driver for Metal {
     }
 
     fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            power: vec![Power::Stop, Power::Start, Power::Kill, Power::Reboot],
-            ..Capabilities::default()
-        }
+        Capabilities::default()
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
@@ -187,29 +185,7 @@ impl Driver for Metal {
         })
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        if !self.capabilities().power.contains(&power) {
-            return Err(Error::unsupported("a controller cannot pause its host"));
-        }
-        let settings: Settings = cx.config()?;
-        let host = own_host(cx, &settings, &self.inventory)?;
-        let boot = self.boot(cx, &settings, &host)?;
-        if power != Power::Start {
-            state.set(STAGE, OFF);
-            state.checkpoint()?;
-        }
-        match power {
-            Power::Kill => boot.controller.cut_power().await,
-            Power::Stop => boot.controller.shut_down(settings.stop_timeout.0).await,
-            Power::Reboot => {
-                boot.controller.shut_down(settings.stop_timeout.0).await?;
-                start(&boot, state).await
-            }
-            _ => start(&boot, state).await,
-        }
-    }
-
-    fn as_installer(&self) -> Option<&dyn Installer> {
+    fn installer(&self) -> Option<&dyn Installer> {
         Some(self)
     }
 
@@ -264,6 +240,46 @@ impl Driver for Metal {
             self.destroy(&cx, &mut State::in_memory()).await?;
         }
         Ok(true)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Metal {
+    fn supports(&self, switch: Switch) -> bool {
+        matches!(
+            switch,
+            Switch::Plain(Power::Stop | Power::Start | Power::Kill | Power::Reboot)
+        )
+    }
+
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
+        let settings: Settings = cx.config()?;
+        let host = own_host(cx, &settings, &self.inventory)?;
+        let boot = self.boot(cx, &settings, &host)?;
+        if power != Power::Start {
+            state.set(STAGE, OFF);
+            state.checkpoint()?;
+        }
+        match power {
+            Power::Kill => boot.controller.cut_power().await?,
+            Power::Stop => boot.controller.shut_down(settings.stop_timeout.0).await?,
+            Power::Reboot => {
+                boot.controller.shut_down(settings.stop_timeout.0).await?;
+                start(&boot, state).await?;
+            }
+            _ => start(&boot, state).await?,
+        }
+        Ok(None)
     }
 }
 

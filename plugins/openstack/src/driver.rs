@@ -3,9 +3,10 @@
 use std::net::IpAddr;
 
 use banquet_macros::async_trait;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Finding, LocalPath, Orphan, Peers, PluginInfo, Power,
-    Result, State, Status, WeakSetting,
+    Capabilities, Context, Driver, Error, Finding, LocalPath, Network, Orphan, Peers, PluginInfo,
+    Power, Result, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::cloud::ingress;
 use banquet_sdk_tools::tasks::try_join_all;
@@ -68,11 +69,6 @@ impl Driver for OpenStack {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            // Nova has no power cut: it always asks the server to shut down first.
-            power: Power::ALL
-                .into_iter()
-                .filter(|it| *it != Power::Kill)
-                .collect(),
             transport: Some("ssh".into()),
             ..Capabilities::default()
         }
@@ -145,29 +141,6 @@ impl Driver for OpenStack {
             .map_or(Ok(Status::Absent), server::status)
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        cx.bounded(
-            "switching the server",
-            server::switch(&self.open(cx, state).await?, power),
-        )
-        .await
-    }
-
-    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        let api = self.open(cx, &mut state.clone()).await?;
-        let found = cx.bounded(ANSWER, server::find(&api)).await?;
-        let mut addresses = found.as_ref().map(server::addresses).unwrap_or_default();
-        // Nova lists a new floating address only after a while.
-        addresses.extend(
-            state
-                .str("hostname")
-                .and_then(|it| it.parse::<IpAddr>().ok()),
-        );
-        // Loopback would tell the kitchen that the server need not be asked.
-        addresses.retain(|address| !address.is_loopback());
-        Ok(addresses)
-    }
-
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
         cx.bounded(
             "saving the image",
@@ -208,5 +181,53 @@ impl Driver for OpenStack {
         )
         .await?;
         Ok(true)
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for OpenStack {
+    /// Nova has no power cut: it always asks the server to shut down first.
+    fn supports(&self, switch: Switch) -> bool {
+        matches!(switch, Switch::Plain(power) if power != Power::Kill)
+    }
+
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        cx.bounded(
+            "switching the server",
+            server::switch(&self.open(cx, state).await?, switch.power()),
+        )
+        .await?;
+        Ok(None)
+    }
+}
+
+#[async_trait]
+impl Network for OpenStack {
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        let api = self.open(cx, &mut state.clone()).await?;
+        let found = cx.bounded(ANSWER, server::find(&api)).await?;
+        let mut addresses = found.as_ref().map(server::addresses).unwrap_or_default();
+        // Nova lists a new floating address only after a while.
+        addresses.extend(
+            state
+                .str("hostname")
+                .and_then(|it| it.parse::<IpAddr>().ok()),
+        );
+        // Loopback would tell the kitchen that the server need not be asked.
+        addresses.retain(|address| !address.is_loopback());
+        Ok(addresses)
     }
 }

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use banquet_macros::async_trait;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Exec, Finding, Links, Orphan, PluginInfo, Power, Result,
-    State, Status,
+    Capabilities, Context, Driver, Error, Exec, Feature, Finding, Links, Orphan, PluginInfo, Power,
+    Result, State, Status,
 };
 use banquet_sdk_tools::lease::{Lease, Leases};
 use banquet_sdk_tools::links;
@@ -35,28 +36,22 @@ impl Driver for Proxy {
         Settings::of(cx).map(drop)
     }
 
-    fn borrows_machines(&self) -> bool {
-        true
-    }
-
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
+            borrows_machines: true,
             ..Capabilities::default()
         }
     }
 
-    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
-        match Settings::of(cx) {
-            Ok(settings) => {
-                let commands = settings.commands();
-                commands
-                    .iter()
-                    .find_map(|it| power_commands::lacks("proxy", it.of(power), power))
-            }
-            // Reported by whoever uses them.
-            Err(_) => None,
-        }
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        let Feature::Power(Switch::Plain(power)) = feature else {
+            return None;
+        };
+        // Whoever uses wrong settings reports them.
+        let commands = Settings::of(cx).ok()?.commands();
+        commands
+            .iter()
+            .find_map(|it| power_commands::lacks("proxy", it.of(power), power))
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -123,10 +118,6 @@ impl Driver for Proxy {
         })
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        switch(cx, &Settings::of(cx)?, state, power).await
-    }
-
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let settings = Settings::of(cx)?;
         let mut findings = Vec::new();
@@ -155,6 +146,23 @@ impl Driver for Proxy {
             leases.release(&orphan.identity)?;
         }
         Ok(true)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Proxy {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        request: Switch,
+    ) -> Result<Option<Shutdown>> {
+        switch(cx, &Settings::of(cx)?, state, request.power()).await?;
+        Ok(None)
     }
 }
 
@@ -243,7 +251,7 @@ async fn recover(cx: &Context, state: &mut State, is_lost: bool) {
     cx.deadline = Some(tokio::time::Instant::now() + cx.within(RECOVERY));
     let recovering = async {
         if is_lost && cx.identity.cluster.is_some() {
-            links::set(&Proxy, &cx, state, &Links::default()).await
+            links::set(&Proxy, &cx, state, &Links::default(), &[]).await
         } else {
             cx.connect(state).await.map(drop)
         }

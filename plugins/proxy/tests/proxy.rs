@@ -3,9 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use banquet_proxy::{Proxy, Settings};
+use banquet_sdk::power_control::{PowerControl, Switch};
 use banquet_sdk::{
-    Connection, Context, Driver, Error, ErrorKind, Exec, ExitStatus, Identity, LoginCommand,
-    Output, PluginInfo, PortStream, Power, Result, State, Status, Transport, async_trait,
+    Connection, Context, Driver, Error, ErrorKind, Exec, ExitStatus, Feature, Identity,
+    LoginCommand, Output, PluginInfo, PortStream, Power, Result, State, Status, Transport,
+    async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Subject, settings, unique};
 use banquet_sdk_tools::process;
@@ -241,14 +243,19 @@ async fn commands_of_the_workstation_switch_the_host_that_an_instance_has() {
         (Power::Pause, Status::Paused),
     ] {
         let cx = cx("two");
-        Proxy.power(&cx, &mut two, power).await.unwrap();
+        Proxy
+            .switch(&cx, &mut two, Switch::Plain(power))
+            .await
+            .unwrap();
         assert_eq!(Proxy.status(&cx, &two).await.unwrap(), status);
     }
     Proxy
-        .power(&cx("one"), &mut one, Power::Kill)
+        .switch(&cx("one"), &mut one, Switch::Plain(Power::Kill))
         .await
         .unwrap();
-    let error = Proxy.power(&cx("one"), &mut one, Power::Stop).await;
+    let error = Proxy
+        .switch(&cx("one"), &mut one, Switch::Plain(Power::Stop))
+        .await;
     assert_eq!(error.unwrap_err().kind, ErrorKind::Unsupported);
     // Given back as they were.
     Proxy.destroy(&cx("one"), &mut one).await.unwrap();
@@ -263,7 +270,7 @@ async fn what_has_no_command_is_reported_before() {
     let root = TempDir::new().unwrap();
     let cx = |values: Value| context(&root, "one", values);
     let outcome = |values: Value, power| {
-        let lacks = Proxy.lacks_power(&cx(values), power)?;
+        let lacks = Proxy.lacks(&cx(values), Feature::Power(Switch::Plain(power)))?;
         Some((lacks.message, lacks.hints.concat()))
     };
     let kill = json!({"kill": "x"});
@@ -296,7 +303,10 @@ async fn a_host_whose_command_fails_is_still_noted_as_off() {
     );
     let mut state = State::in_memory();
     Proxy.create(&cx, &mut state).await.unwrap();
-    let error = Proxy.power(&cx, &mut state, Power::Kill).await.unwrap_err();
+    let error = Proxy
+        .switch(&cx, &mut state, Switch::Plain(Power::Kill))
+        .await
+        .unwrap_err();
     assert_eq!(error.message, "`power.kill`: exit code 3: exit 3");
     assert_eq!(Proxy.status(&cx, &state).await.unwrap(), Status::Stopped);
     let error = Proxy.destroy(&cx, &mut state).await.unwrap_err();
@@ -314,7 +324,7 @@ async fn the_workstation_is_never_rebooted() {
     let mut state = State::in_memory();
     Proxy.create(&cx, &mut state).await.unwrap();
     let error = Proxy
-        .power(&cx, &mut state, Power::Reboot)
+        .switch(&cx, &mut state, Switch::Plain(Power::Reboot))
         .await
         .unwrap_err();
     assert_eq!(error.kind, ErrorKind::Unsupported);
@@ -349,7 +359,10 @@ async fn reboot(does: &str) -> Result<()> {
     cx.transport = Some((std::sync::Arc::new(here), Default::default()));
     let mut state = State::in_memory();
     Proxy.create(&cx, &mut state).await?;
-    Proxy.power(&cx, &mut state, Power::Reboot).await
+    Proxy
+        .switch(&cx, &mut state, Switch::Plain(Power::Reboot))
+        .await
+        .map(drop)
 }
 
 #[tokio::test]

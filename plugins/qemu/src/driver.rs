@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
+use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
-use banquet_sdk::power_control::{PowerControl, Shutdown};
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, DiskFault, Driver, Error, Finding, Hypervisor, Links,
-    Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Snapshots, State, Status,
-    WeakSetting,
+    Network, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Routes,
+    SnapshotControl, Snapshots, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::links::shared_limits;
 use banquet_sdk_tools::weaker;
@@ -49,6 +49,26 @@ impl Qemu {
     fn machine<'a>(&'a self, cx: &'a Context, state: &State) -> Result<Machine<'a>> {
         Machine::existing(cx, &self.helper, state)
     }
+
+    async fn set_power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        let mut machine = self.machine(cx, state)?;
+        if power == Power::Start {
+            SwitchClient::start(cx, &self.helper, &machine.member).await?;
+        }
+        cx.bounded("switching the machine", machine.switch(power))
+            .await?;
+        store_endpoints(&machine, state)
+    }
+
+    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let Some(mut machine) = Machine::find(cx, &self.helper, state)? else {
+            return self.create(cx, state).await;
+        };
+        cx.bounded("recreating the machine", machine.recreate())
+            .await?;
+        machine.describe(state);
+        state.checkpoint()
+    }
 }
 
 /// Stores the state if the machine has another address or ssh port.
@@ -71,9 +91,7 @@ impl Driver for Qemu {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("ssh".into()),
-            snapshots: Snapshots::Quick,
             ..Capabilities::default()
         }
     }
@@ -130,20 +148,61 @@ impl Driver for Qemu {
         Ok(machine.map_or(Status::Absent, |it| it.status()))
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+    async fn check_infrastructure(&self, cx: &Context, state: &State) -> Result<()> {
+        doctor::check_cluster(&Member::of(cx, state)).await
+    }
+
+    async fn image_version(&self, cx: &Context) -> Result<String> {
+        Ok(Sources::of(cx, &Settings::of(cx)?)?.version(cx))
+    }
+
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
         let mut machine = self.machine(cx, state)?;
-        if power == Power::Start {
-            SwitchClient::start(cx, &self.helper, &machine.member).await?;
-        }
-        cx.bounded("switching the machine", machine.switch(power))
-            .await?;
-        store_endpoints(&machine, state)
+        let image = cx.bounded("writing the image", machine.package()).await?;
+        Ok(image.display().to_string())
     }
 
-    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
-        self.set_rules(cx, state, wanted, &[]).await
+    fn hypervisor(&self) -> Option<&dyn Hypervisor> {
+        Some(self)
     }
 
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        Ok(doctor::examine(cx).await)
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        Ok(members::orphans(cx))
+    }
+
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        members::reclaim(cx, orphan).await?;
+        boot_cache::prune(cx);
+        Ok(true)
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        Some(self)
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Routes for Qemu {
     async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
         Ok(Some(false))
     }
@@ -161,12 +220,15 @@ impl Driver for Qemu {
             SwitchClient::start(cx, &self.helper, &self.machine(cx, state)?.member).await?;
         Ok(Some(Arc::new(SwitchRelay(switch))))
     }
+}
 
-    async fn check_infrastructure(&self, cx: &Context, state: &State) -> Result<()> {
-        doctor::check_cluster(&Member::of(cx, state)).await
+#[async_trait]
+impl SnapshotControl for Qemu {
+    fn kind(&self) -> Snapshots {
+        Snapshots::Quick
     }
 
-    async fn snapshot(
+    async fn apply(
         &self,
         cx: &Context,
         state: &mut State,
@@ -186,46 +248,6 @@ impl Driver for Qemu {
             Ok(None)
         };
         cx.bounded("the snapshot", work).await
-    }
-
-    async fn image_version(&self, cx: &Context) -> Result<String> {
-        Ok(Sources::of(cx, &Settings::of(cx)?)?.version(cx))
-    }
-
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
-        let mut machine = self.machine(cx, state)?;
-        let image = cx.bounded("writing the image", machine.package()).await?;
-        Ok(image.display().to_string())
-    }
-
-    fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
-        Some(self)
-    }
-
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
-        Some(self)
-    }
-
-    fn as_link_control(&self) -> Option<&dyn LinkControl> {
-        Some(self)
-    }
-
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
-        Some(self)
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        Ok(doctor::examine(cx).await)
-    }
-
-    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        Ok(members::orphans(cx))
-    }
-
-    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        members::reclaim(cx, orphan).await?;
-        boot_cache::prune(cx);
-        Ok(true)
     }
 }
 
@@ -257,7 +279,11 @@ impl Hypervisor for Qemu {
 }
 
 #[async_trait]
-impl LinkControl for Qemu {
+impl Network for Qemu {
+    fn takes_peer_rules(&self) -> bool {
+        true
+    }
+
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         let hardware = self.machine(cx, state)?.record.hardware;
         let mut interfaces = Interfaces::default();
@@ -267,7 +293,7 @@ impl LinkControl for Qemu {
         Ok(Some(interfaces))
     }
 
-    async fn set_rules(
+    async fn set(
         &self,
         cx: &Context,
         state: &mut State,
@@ -288,33 +314,37 @@ impl LinkControl for Qemu {
 
 #[async_trait]
 impl PowerControl for Qemu {
-    fn keeps_unsynced_writes(&self) -> bool {
-        false
+    fn supports(&self, switch: Switch) -> bool {
+        !matches!(switch, Switch::ShutDown(Some(_)))
     }
 
-    async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        let mut machine = self.machine(cx, state)?;
-        cx.bounded("shutting the machine down", machine.shut_down())
-            .await
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        match switch {
+            Switch::ShutDown(_) => {
+                let mut machine = self.machine(cx, state)?;
+                return cx
+                    .bounded("shutting the machine down", machine.shut_down())
+                    .await;
+            }
+            Switch::StartAtNewAddress => {
+                self.machine(cx, state)?.change_address().await?;
+                self.set_power(cx, state, Power::Start).await?;
+            }
+            Switch::Recreate { .. } => self.recreate(cx, state).await?,
+            // Every kill is silent, because the guest's kernel ends with QEMU.
+            Switch::Plain(_) | Switch::SilentKill | Switch::Restart => {
+                self.set_power(cx, state, switch.power()).await?
+            }
+        }
+        Ok(None)
     }
 
-    /// Every kill is silent, because the guest's kernel ends with QEMU.
-    async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.power(cx, state, Power::Kill).await
-    }
-
-    async fn start_at_new_address(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.machine(cx, state)?.change_address().await?;
-        self.power(cx, state, Power::Start).await
-    }
-
-    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
-        let Some(mut machine) = Machine::find(cx, &self.helper, state)? else {
-            return self.create(cx, state).await;
-        };
-        cx.bounded("recreating the machine", machine.recreate())
-            .await?;
-        machine.describe(state);
-        state.checkpoint()
+    fn keeps_unsynced_writes(&self) -> Option<bool> {
+        Some(false)
     }
 }

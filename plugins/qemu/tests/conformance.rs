@@ -107,7 +107,9 @@ async fn monitor_counts_traffic_and_tells_endings_apart() {
         .await;
     let after = a.read().await.traffic.unwrap();
     assert!(after.peers[&remote].sent.attempts > before.peers[&remote].sent.attempts);
-    let relay = driver.relay(&a.machine.cx, &a.machine.state, RelayPlace::Network);
+    let relay = driver
+        .routes()
+        .relay(&a.machine.cx, &a.machine.state, RelayPlace::Network);
     let relay = relay.await.unwrap().unwrap();
     relay
         .exchange((address, 80).into(), &[], Duration::from_secs(1))

@@ -1,9 +1,10 @@
 //! The driver: chooses the deployment of each call, and keeps the instance's state up to date.
 
 use banquet_macros::async_trait;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Changes, Context, Driver, Error, Finding, InsideFault, LinkFault, LocalPath,
-    Modules, Orphan, PluginInfo, Power, Result, Section, State, Status,
+    Capabilities, Changes, Context, Driver, Error, Feature, Finding, LocalPath, Modules, Orphan,
+    PluginInfo, Power, Result, Section, State, Status,
 };
 use banquet_sdk_tools::power_commands;
 use serde_json::{Map, Value, json};
@@ -34,7 +35,7 @@ impl Driver for TerraformDriver {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
+            may_change_address: true,
             ..Capabilities::default()
         }
     }
@@ -95,56 +96,18 @@ impl Driver for TerraformDriver {
         })
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        let settings: Settings = cx.config()?;
-        let command = settings.power_command(power);
-        let mut command_context = cx.clone();
-        for (name, value) in
-            self.command_variables(&[(cx.clone(), state.clone())], Some(&cx.identity.suite))?
-        {
-            command_context.environment.insert(name, value);
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        match feature {
+            Feature::Power(Switch::Plain(power)) => {
+                let settings: Settings = cx.config().ok()?;
+                power_commands::lacks(NAME, settings.power_command(power), power)
+            }
+            Feature::Link(_) | Feature::Inside(_) => lacks_machine(cx),
+            _ => None,
         }
-        power_commands::switch(
-            &command_context,
-            NAME,
-            command,
-            settings.reboot_timeout.0,
-            state,
-            power,
-        )
-        .await?;
-        if power != Power::Start || !settings.refresh_after_start {
-            return Ok(());
-        }
-        let (place, initial) = find_deployment(cx, state)?;
-        // A refresh for another member may have begun before this one was on.
-        let request = json!(["refresh", cx.identity.suite]).to_string();
-        let work = async |deployment: &mut Deployment<'_>| {
-            deployment.refresh(Variables::configured(cx)?).await
-        };
-        work_on(cx, &place, initial, request, work).await?;
-        update_state(cx, &place, state, true)?;
-        state.checkpoint()
     }
 
-    fn may_change_address(&self) -> bool {
-        true
-    }
-
-    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
-        let settings: Settings = cx.config().ok()?;
-        power_commands::lacks(NAME, settings.power_command(power), power)
-    }
-
-    fn lacks_link(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
-        lacks_machine(cx)
-    }
-
-    fn lacks_inside(&self, cx: &Context, _fault: &InsideFault) -> Option<Error> {
-        lacks_machine(cx)
-    }
-
-    fn as_modules(&self) -> Option<&dyn Modules> {
+    fn modules(&self) -> Option<&dyn Modules> {
         Some(self)
     }
 
@@ -170,6 +133,52 @@ impl Driver for TerraformDriver {
             }
         }
         Ok(orphans)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for TerraformDriver {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
+        let settings: Settings = cx.config()?;
+        let command = settings.power_command(power);
+        let mut command_context = cx.clone();
+        for (name, value) in
+            self.command_variables(&[(cx.clone(), state.clone())], Some(&cx.identity.suite))?
+        {
+            command_context.environment.insert(name, value);
+        }
+        power_commands::switch(
+            &command_context,
+            NAME,
+            command,
+            settings.reboot_timeout.0,
+            state,
+            power,
+        )
+        .await?;
+        if power != Power::Start || !settings.refresh_after_start {
+            return Ok(None);
+        }
+        let (place, initial) = find_deployment(cx, state)?;
+        // A refresh for another member may have begun before this one was on.
+        let request = json!(["refresh", cx.identity.suite]).to_string();
+        let work = async |deployment: &mut Deployment<'_>| {
+            deployment.refresh(Variables::configured(cx)?).await
+        };
+        work_on(cx, &place, initial, request, work).await?;
+        update_state(cx, &place, state, true)?;
+        state.checkpoint()?;
+        Ok(None)
     }
 }
 

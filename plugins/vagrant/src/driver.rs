@@ -1,9 +1,11 @@
 //! The driver: makes, switches and removes the machine of an instance.
 
 use banquet_macros::async_trait;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
-    Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status, WeakSetting,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, LocalPath, Network,
+    Orphan, Peers, PluginInfo, Power, Result, Routes, Section, SnapshotControl, Snapshots, State,
+    Status, WeakSetting,
 };
 use banquet_sdk_tools::os;
 use banquet_sdk_tools::{links, weaker};
@@ -60,9 +62,7 @@ impl Driver for Vagrant {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("ssh".into()),
-            snapshots: Snapshots::InMachine,
             ..Capabilities::default()
         }
     }
@@ -112,31 +112,101 @@ impl Driver for Vagrant {
         Ok(state.map_or(Status::Absent, |state| status(state)))
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        if !lenient(cx).ok()?.is_docker() {
+            return None;
+        }
+        match feature {
+            Feature::Link(fault) if os::IS_LINUX && os::is_root() => links::lacks(fault),
+            Feature::Snapshots => Some(
+                Error::unsupported("Vagrant's provider docker has no snapshots")
+                    .hint("Use the driver docker."),
+            ),
+            _ => None,
+        }
+    }
+
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
+        let settings = Settings::of(cx)?;
+        let place = created(cx, state)?;
+        let file = cx.root.join(format!("{}.box", cx.identity.instance));
+        let path = file.display().to_string();
+        let words = ["package", &place.machine, "--output", &path];
+        let _held = place.environment.hold(cx, Hold::Shared).await?;
+        vagrant(cx, &settings, &place).run(&words).await?;
+        Ok(path)
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        doctor::examine(cx).await
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        orphans::list(cx, &lenient(cx)?).await
+    }
+
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        orphans::reclaim(cx, orphan).await
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        Some(self)
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Vagrant {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        request: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = request.power();
         let word = format!("{power:?}").to_lowercase();
         let what = format!("the {word} of the machine");
-        cx.bounded(&what, switch(cx, state, power)).await
+        cx.bounded(&what, switch(cx, state, power)).await?;
+        Ok(None)
     }
+}
 
-    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        let settings = lenient(cx).ok()?;
-        let from_here = settings.is_docker() && os::IS_LINUX && os::is_root();
-        from_here.then(|| links::lacks(fault)).flatten()
-    }
-
-    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+#[async_trait]
+impl Network for Vagrant {
+    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
         let place = Place::of(cx, state);
         match place.environment.id(&place.machine) {
             Some(id) if provider(cx, state)? == "docker" => docker::network(&id).await,
             _ => Ok(None),
         }
     }
+}
 
+#[async_trait]
+impl Routes for Vagrant {
     async fn published_ports(&self, cx: &Context, _state: &State) -> Result<Vec<u16>> {
         Ok(crate::vagrantfile::forwarded_host_ports(&lenient(cx)?))
     }
+}
 
-    async fn snapshot(
+#[async_trait]
+impl SnapshotControl for Vagrant {
+    fn kind(&self) -> Snapshots {
+        Snapshots::InMachine
+    }
+
+    async fn apply(
         &self,
         cx: &Context,
         state: &mut State,
@@ -185,37 +255,6 @@ impl Driver for Vagrant {
             switch(cx, state, Power::Reboot).await?;
         }
         Ok(None)
-    }
-
-    fn lacks_snapshots(&self, cx: &Context) -> Option<Error> {
-        let error = || {
-            Error::unsupported("Vagrant's provider docker has no snapshots")
-                .hint("Use the driver docker.")
-        };
-        lenient(cx).ok()?.is_docker().then(error)
-    }
-
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
-        let settings = Settings::of(cx)?;
-        let place = created(cx, state)?;
-        let file = cx.root.join(format!("{}.box", cx.identity.instance));
-        let path = file.display().to_string();
-        let words = ["package", &place.machine, "--output", &path];
-        let _held = place.environment.hold(cx, Hold::Shared).await?;
-        vagrant(cx, &settings, &place).run(&words).await?;
-        Ok(path)
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        doctor::examine(cx).await
-    }
-
-    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        orphans::list(cx, &lenient(cx)?).await
-    }
-
-    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        orphans::reclaim(cx, orphan).await
     }
 }
 

@@ -33,7 +33,7 @@ impl<'a, D: Driver> Monitored<'a, D> {
     pub async fn create(mut machine: Machine<'a, D>, effort: Effort) -> Self {
         machine.gossip().await;
         machine.create().await.unwrap();
-        let monitor = machine.driver.as_monitoring().unwrap().monitor(effort);
+        let monitor = machine.driver.monitoring().unwrap().monitor(effort);
         Self { machine, monitor }
     }
 
@@ -60,7 +60,7 @@ impl<'a, D: Driver> Monitored<'a, D> {
         let Machine {
             driver, cx, state, ..
         } = &mut self.machine;
-        let result = banquet_sdk_tools::links::set(*driver, cx, state, links).await;
+        let result = banquet_sdk_tools::links::set(*driver, cx, state, links, &[]).await;
         result.unwrap();
     }
 }

@@ -6,12 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::registry::Registry;
-use banquet_sdk::monitor::{Ending, Monitoring};
+use banquet_sdk::link_control::PeerRule;
+use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
     Capabilities, Connection, Context, Disk, DiskAction, DiskFault, Driver, Error, Exchange, Exec,
-    ExitStatus, Expand, Hypervisor, Installer, Links, LoginCommand, Output, PluginInfo, PortStream,
-    Power, Relay, RelayPlace, Result, Snapshots, State, Status, Transport, async_trait,
+    ExitStatus, Expand, Hypervisor, Installer, Links, LoginCommand, Network, Output, PluginInfo,
+    PortStream, Relay, RelayPlace, Result, Routes, SnapshotControl, Snapshots, State, Status,
+    Transport, async_trait,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
@@ -102,15 +104,10 @@ impl Driver for Machines {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("simulation".into()),
-            snapshots: Snapshots::Quick,
+            is_volatile: true,
             ..Capabilities::default()
         }
-    }
-
-    fn is_volatile(&self) -> bool {
-        true
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -147,30 +144,48 @@ impl Driver for Machines {
         Ok(self.with(&cx.identity.instance, |it| it.status))
     }
 
-    async fn power(&self, cx: &Context, _: &mut State, power: Power) -> Result<()> {
-        let verb = format!("{power:?}").to_lowercase();
-        let switch = |machine: &mut Machine| {
-            machine.status = match power {
-                Power::Stop | Power::Kill => Status::Stopped,
-                Power::Pause => Status::Paused,
-                Power::Start | Power::Reboot | Power::Resume => Status::Running,
-            };
-            let is_waiting = machine
-                .blocked_at
-                .is_some_and(|it| it.elapsed().as_secs() < 1);
-            if power == Power::Kill && is_waiting {
-                machine.files.insert("/interrupted".into(), String::new());
-            }
-            if !matches!(power, Power::Pause | Power::Resume) {
-                machine.ending = Some(Ending::Outside);
-                machine.links = Links::default();
-            }
-        };
-        self.change(cx, &verb, switch).await;
-        Ok(())
+    async fn write_peers(&self, _: &Context, _: &State, _: &str, _: Option<&str>) -> Result<bool> {
+        Ok(true)
     }
 
-    async fn links(&self, cx: &Context, _: &mut State, wanted: &Links) -> Result<bool> {
+    fn hypervisor(&self) -> Option<&dyn Hypervisor> {
+        Some(self)
+    }
+
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+
+    fn installer(&self) -> Option<&dyn Installer> {
+        Some(self)
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        Some(self)
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+}
+
+#[async_trait]
+impl Network for Machines {
+    async fn set(
+        &self,
+        cx: &Context,
+        _: &mut State,
+        wanted: &Links,
+        _rules: &[PeerRule],
+    ) -> Result<bool> {
         let current = self.with(&cx.identity.instance, |it| it.links.clone());
         if current != *wanted && !(current.is_empty() && wanted.is_empty()) {
             let verb = describe_links(wanted);
@@ -183,11 +198,10 @@ impl Driver for Machines {
     async fn addresses(&self, cx: &Context, _: &State) -> Result<Vec<IpAddr>> {
         Ok(vec![Ipv4Addr::LOCALHOST.into(), self.address_of(cx)])
     }
+}
 
-    async fn write_peers(&self, _: &Context, _: &State, _: &str, _: Option<&str>) -> Result<bool> {
-        Ok(true)
-    }
-
+#[async_trait]
+impl Routes for Machines {
     async fn has_route(&self, _: &Context, _: &State) -> Result<Option<bool>> {
         Ok(Some(false))
     }
@@ -203,8 +217,15 @@ impl Driver for Machines {
             from: (place == RelayPlace::Machine).then(|| self.address_of(cx)),
         })))
     }
+}
 
-    async fn snapshot(
+#[async_trait]
+impl SnapshotControl for Machines {
+    fn kind(&self) -> Snapshots {
+        Snapshots::Quick
+    }
+
+    async fn apply(
         &self,
         cx: &Context,
         state: &mut State,
@@ -232,22 +253,6 @@ impl Driver for Machines {
             }
         }
         Ok(None)
-    }
-
-    fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
-        Some(self)
-    }
-
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
-        Some(self)
-    }
-
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
-        self.has_power_control.then_some(self)
-    }
-
-    fn as_installer(&self) -> Option<&dyn Installer> {
-        Some(self)
     }
 }
 

@@ -296,8 +296,8 @@ impl Stack {
                 .registry()
                 .driver(&member.driver.name)
                 .is_ok_and(|it| {
-                    it.borrows_machines()
-                        || it.as_installer().is_some()
+                    it.capabilities().borrows_machines
+                        || it.installer().is_some()
                         || member.is_workstation(&*it)
                 })
         };

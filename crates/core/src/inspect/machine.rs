@@ -43,7 +43,7 @@ impl Session {
     #[doc(hidden)]
     pub fn learn_module_secrets(&self, instance: &Instance) {
         let driver = self.registry().builtin_driver(&instance.driver.name);
-        let Some(modules) = driver.and_then(|driver| driver.as_modules()) else {
+        let Some(modules) = driver.and_then(|driver| driver.modules()) else {
             return;
         };
         let context = plan::plugin_context(self.project(), instance, Kind::Driver, "");
@@ -115,14 +115,14 @@ impl Machine<'_> {
             .session
             .registry()
             .builtin_driver(&self.instance.driver.name);
-        if let Some(services) = driver.and_then(|driver| driver.as_services()) {
+        if let Some(services) = driver.and_then(|driver| driver.services()) {
             let variables = services.variables(&self.context(Kind::Driver)).await;
             let mut gather = Gather::default();
             gather.tree(&variables.map_err(|error| self.name_in(error))?);
             self.session.secrets().learn(gather);
         }
         // The transport would wait for minutes for a machine whose hypervisor has ended.
-        if let Some(driver) = driver.filter(|it| it.as_hypervisor().is_some()) {
+        if let Some(driver) = driver.filter(|it| it.hypervisor().is_some()) {
             let context = self.context(Kind::Driver);
             let checked = driver.check_infrastructure(&context, &self.state).await;
             checked.map_err(|error| self.name_in(error))?;

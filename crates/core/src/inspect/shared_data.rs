@@ -21,7 +21,7 @@ pub(super) fn find_shared_data(planner: &Planner<'_>, finds_users: bool) -> Vec<
         .filter(|it| it.is_compose_service() && platforms.insert(&it.platform))
     {
         let driver = planner.registry.builtin_driver(&instance.driver.name);
-        if let Some(copy) = driver.and_then(|it| it.as_services()?.as_project_copy()) {
+        if let Some(copy) = driver.and_then(|it| it.services()?.as_project_copy()) {
             let cx = plugin_context(planner.project, instance, Kind::Driver, "");
             found.extend(
                 ask(copy, &cx, finds_users)

@@ -99,7 +99,7 @@ pub(crate) fn plugin_context(
 /// Says where the list of peers is on the member. The workstation and services have none.
 pub(crate) fn name_peers_file(registry: &Registry, instance: &Instance, cx: &mut Context) {
     let driver = registry.driver(&instance.driver.name);
-    if !driver.is_ok_and(|it| instance.is_workstation(&*it) || it.as_services().is_some()) {
+    if !driver.is_ok_and(|it| instance.is_workstation(&*it) || it.services().is_some()) {
         cx.environment
             .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use banquet_erb::Environment;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{Connection, Context, Error, PluginInfo, State, TestCase};
 
 use super::planner::Planner;
@@ -225,7 +226,7 @@ fn resume_goes_on_at_the_step_that_failed() {
 fn a_driver_that_can_do_something_else_says_so() {
     use banquet_sdk::Power::{Reboot, Start, Stop};
     let mut registry = dummies();
-    registry.add_driver(Switch(vec![Stop, Start, Reboot]));
+    registry.add_driver(Switcher(vec![Stop, Start, Reboot]));
     let text = "driver: switch\nplatforms: [{name: host}]\nsuites: [{name: a}]\nmultisuites:\n- name: one\n  steps:\n  - kill a\n  - stop a\n  - pause a\n";
     let matrix = Matrix::build(&load(text).unwrap(), &registry).unwrap();
     let directory = tempfile::tempdir().unwrap();
@@ -333,10 +334,10 @@ fn what_is_in_force_is_undone_before_all_else_unless_all_is_destroyed() {
 }
 
 /// A driver that only switches.
-struct Switch(Vec<banquet_sdk::Power>);
+struct Switcher(Vec<banquet_sdk::Power>);
 
 #[banquet_sdk::async_trait]
-impl banquet_sdk::Driver for Switch {
+impl banquet_sdk::Driver for Switcher {
     fn info(&self) -> banquet_sdk::PluginInfo {
         banquet_sdk::PluginInfo::of::<std::collections::BTreeMap<String, String>>(
             "switch", "switches",
@@ -344,10 +345,7 @@ impl banquet_sdk::Driver for Switch {
     }
 
     fn capabilities(&self) -> banquet_sdk::Capabilities {
-        banquet_sdk::Capabilities {
-            power: self.0.clone(),
-            ..banquet_sdk::Capabilities::default()
-        }
+        banquet_sdk::Capabilities::default()
     }
 
     async fn create(
@@ -372,6 +370,26 @@ impl banquet_sdk::Driver for Switch {
         _state: &banquet_sdk::State,
     ) -> banquet_sdk::Result<banquet_sdk::Status> {
         Ok(banquet_sdk::Status::Absent)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[banquet_sdk::async_trait]
+impl PowerControl for Switcher {
+    fn supports(&self, switch: Switch) -> bool {
+        matches!(switch, Switch::Plain(power) if self.0.contains(&power))
+    }
+
+    async fn switch(
+        &self,
+        _: &Context,
+        _: &mut State,
+        _: Switch,
+    ) -> banquet_sdk::Result<Option<Shutdown>> {
+        Ok(None)
     }
 }
 

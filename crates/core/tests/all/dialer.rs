@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use banquet_core::plan::{self, Command};
 use banquet_core::run::{self, Failure, Outcome, RunHandle};
+use banquet_sdk::link_control::PeerRule;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Connection, Context, Driver, Error, Exchange, ExchangeFailure, Exec, ExitStatus,
-    Links, LoginCommand, Output, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, State,
-    Status, Transport, async_trait,
+    Links, LoginCommand, Output, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, Routes,
+    State, Status, Transport, async_trait,
 };
 use banquet_test_kit::needs;
 use tokio::io::AsyncWriteExt;
@@ -64,7 +66,6 @@ impl Driver for Network {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("moving".into()),
             ..Capabilities::default()
         }
@@ -89,24 +90,57 @@ impl Driver for Network {
         })
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+    fn network(&self) -> &dyn banquet_sdk::Network {
+        self
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Network {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
         if power == Power::Start {
-            return self.attach(cx, state);
+            return self.attach(cx, state).map(|()| None);
         }
         self.detach(cx);
-        Ok(())
+        Ok(None)
     }
+}
 
-    async fn links(&self, _: &Context, _: &mut State, _: &Links) -> Result<bool> {
-        Ok(true)
-    }
-
+#[async_trait]
+impl Routes for Network {
     async fn has_route(&self, _: &Context, _: &State) -> Result<Option<bool>> {
         Ok(Some(false))
     }
 
     async fn relay(&self, _: &Context, _: &State, _: RelayPlace) -> Result<Option<Arc<dyn Relay>>> {
         Ok(Some(Arc::new(self.clone())))
+    }
+}
+
+#[async_trait]
+impl banquet_sdk::Network for Network {
+    async fn set(
+        &self,
+        _: &Context,
+        _: &mut State,
+        _: &Links,
+        _rules: &[PeerRule],
+    ) -> Result<bool> {
+        Ok(true)
     }
 }
 

@@ -6,7 +6,7 @@ use banquet_core::plan::{self, Command};
 use banquet_core::run::{self, Cause, EventKind, Failure, Outcome, RunHandle};
 use banquet_dummy::driver::Dummy;
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, PluginInfo, Result, State, Status, async_trait,
+    Capabilities, Context, Driver, Error, PluginInfo, Result, Routes, State, Status, async_trait,
 };
 use banquet_test_kit::needs;
 
@@ -37,15 +37,22 @@ impl Driver for Far {
         Dummy.status(cx, state).await
     }
 
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(false))
-    }
-
     async fn check_infrastructure(&self, cx: &Context, _state: &State) -> Result<()> {
         if cx.root.join("broken").exists() {
             return Err(Error::machine("the engine restarted"));
         }
         Ok(())
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+}
+
+#[async_trait]
+impl Routes for Far {
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(false))
     }
 }
 

@@ -6,10 +6,13 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use banquet_sdk::link_control::PeerRule;
 use banquet_sdk::monitor::{Effort, Ending, Monitor, Monitoring, Reading};
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Connection, Context, Driver, Error, Exec, ExitStatus, Line, Links, LoginCommand,
-    Output, PluginInfo, PortStream, Power, Result, State, Status, Stream, Transport, async_trait,
+    Network, Output, PluginInfo, PortStream, Power, Result, State, Status, Stream, Transport,
+    async_trait,
 };
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -156,7 +159,6 @@ impl Driver for Simulation {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("simulation".into()),
             ..Capabilities::default()
         }
@@ -181,7 +183,28 @@ impl Driver for Simulation {
         })
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
+        self.crash.is_some().then_some(self)
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Simulation {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
         let instance = &cx.identity.instance;
         state.set("power", format!("{power:?}"));
         state.checkpoint()?;
@@ -194,14 +217,19 @@ impl Driver for Simulation {
         if power == Power::Kill && self.service.loses_data {
             truth.has_lost_data = truth.values.pop().is_some();
         }
-        Ok(())
+        Ok(None)
     }
+}
 
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
-        self.crash.is_some().then_some(self)
-    }
-
-    async fn links(&self, cx: &Context, _state: &mut State, wanted: &Links) -> Result<bool> {
+#[async_trait]
+impl Network for Simulation {
+    async fn set(
+        &self,
+        cx: &Context,
+        _state: &mut State,
+        wanted: &Links,
+        _rules: &[PeerRule],
+    ) -> Result<bool> {
         let instance = &cx.identity.instance;
         self.set_broken(instance, !wanted.is_empty());
         if instance.starts_with("client") && wanted.cut.contains(&address_of("server")) {

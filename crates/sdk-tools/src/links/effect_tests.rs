@@ -15,7 +15,7 @@ fn create_network(prelude: &'static str) -> Namespaces<impl Fn(&Faults) + Sync> 
     Namespaces::new(move |faults| {
         let script = format!(
             "{prelude}\n{}",
-            render_script(&derive_rules(&faults.links, &faults.limits))
+            render_script(&derive_rules(&faults.links, &faults.limits, &[]))
         );
         let ended = Command::new("sh").args(["-c", &script]).output().unwrap();
         assert!(ended.status.success(), "{ended:?}");

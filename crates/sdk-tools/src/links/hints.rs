@@ -51,7 +51,7 @@ mod tests {
             filters: vec![Filter::Reset([10, 0, 0, 2].into())],
             ..Links::default()
         };
-        let rules = derive_rules(&links, &[]);
+        let rules = derive_rules(&links, &[], &[]);
         for (status, errors, needs_root) in [
             (REFUSED, "No such file or directory", false),
             (REFUSED, "Operation not permitted", true),

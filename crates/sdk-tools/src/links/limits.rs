@@ -24,7 +24,7 @@ pub fn share_limits(cx: &mut Context, links: &Links, peers: &[Vec<IpAddr>]) {
 }
 
 /// Each [`Filter::Limit`] of `links`, grouped by peer. `cx` is the context of
-/// [`Driver::links`](banquet_sdk::Driver::links).
+/// [`Network::set`](banquet_sdk::Network::set).
 pub fn shared_limits(cx: &Context, links: &Links) -> Vec<SharedLimit> {
     let list = cx.environment.get(PEER_ADDRESSES);
     let peers: Option<Vec<Vec<IpAddr>>> = list.and_then(|it| serde_json::from_str(it).ok());

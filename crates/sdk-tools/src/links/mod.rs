@@ -2,7 +2,7 @@
 //!
 //! `rules` decides what the faults mean, for the script here and for drivers that set them.
 //!
-//! One script does and undoes all of it, wherever it runs: behind [`Driver::network_prefix`] on the
+//! One script does and undoes all of it, wherever it runs: behind `Network::command_prefix` on the
 //! workstation, or over the transport on the machine. It is declarative: it removes what an earlier
 //! call added and adds what is wanted now, so that healing leaves exactly what was there before. All
 //! of it lives in a table, chains and queues of our own.
@@ -44,33 +44,19 @@ use script::render_script;
 pub use script::script;
 
 /// Puts the links of a machine to its peers into the state `wanted`: as the driver does it, else by
-/// the script, behind [`Driver::network_prefix`] or over the transport.
+/// the script, behind `Network::command_prefix` or over the transport.
+/// `rules` must be empty unless the driver takes them.
 pub async fn set(
-    driver: &dyn Driver,
-    cx: &Context,
-    state: &mut State,
-    wanted: &Links,
-) -> Result<()> {
-    set_with_rules(driver, cx, state, wanted, &[]).await
-}
-
-/// Like [`set`]. `rules` must be empty unless the driver has [`Driver::as_link_control`].
-#[doc(hidden)]
-pub async fn set_with_rules(
     driver: &dyn Driver,
     cx: &Context,
     state: &mut State,
     wanted: &Links,
     rules: &[PeerRule],
 ) -> Result<()> {
-    let is_set = match driver.as_link_control() {
-        Some(control) => control.set_rules(cx, state, wanted, rules).await?,
-        None => driver.links(cx, state, wanted).await?,
-    };
-    if is_set {
+    if driver.network().set(cx, state, wanted, rules).await? {
         Ok(())
     } else {
-        let rules = derive_rules(wanted, &shared_limits(cx, wanted));
+        let rules = derive_rules(wanted, &shared_limits(cx, wanted), &[]);
         by_script(driver, cx, state, &rules).await
     }
 }
@@ -78,7 +64,7 @@ pub async fn set_with_rules(
 async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, rules: &[Rule]) -> Result<()> {
     let said = Collect::default();
     let script = Stdin::bytes(render_script(rules));
-    let status = match driver.network_prefix(cx, state).await? {
+    let status = match driver.network().command_prefix(cx, state).await? {
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
         None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, rules).await,
         None => {
@@ -200,6 +186,9 @@ mod tests {
             cut: vec![[10, 0, 0, 2].into(), [10, 0, 0, 3].into()],
             ..Links::default()
         };
-        assert_eq!(list_cut_addresses(&derive_rules(&links, &[])), links.cut);
+        assert_eq!(
+            list_cut_addresses(&derive_rules(&links, &[], &[])),
+            links.cut
+        );
     }
 }

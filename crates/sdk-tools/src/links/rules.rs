@@ -106,16 +106,8 @@ pub struct Disturbance {
 }
 
 /// `limits` are the [`shared_limits`](super::shared_limits) of `links`.
-pub fn derive_rules(links: &Links, limits: &[SharedLimit]) -> Vec<Rule> {
-    derive_rules_with(links, limits, &[])
-}
-
 /// Only `peer_rules` lead to links, frames, ports of both sides and the disturbance of incoming packets.
-pub fn derive_rules_with(
-    links: &Links,
-    limits: &[SharedLimit],
-    peer_rules: &[PeerRule],
-) -> Vec<Rule> {
+pub fn derive_rules(links: &Links, limits: &[SharedLimit], peer_rules: &[PeerRule]) -> Vec<Rule> {
     let mut rules = translate_links(links, limits);
     rules.extend(peer_rules.iter().flat_map(translate_peer_rule));
     rules.sort_by_key(|rule| (rule.direction == Direction::Outgoing, rank_rule(rule)));
@@ -337,7 +329,7 @@ mod tests {
             filters: vec![Filter::Corrupt(5.0)],
             ..Links::default()
         };
-        assert_eq!(derive_rules(&links, &[]), []);
+        assert_eq!(derive_rules(&links, &[], &[]), []);
     }
 
     #[test]
@@ -347,7 +339,7 @@ mod tests {
             filters: vec![Filter::Corrupt(5.0)],
             ..Links::default()
         };
-        let rules = derive_rules(&links, &[]);
+        let rules = derive_rules(&links, &[], &[]);
         assert!(find_queue(&rules).is_some() && !needs_filter(&rules));
     }
 }

@@ -19,7 +19,7 @@ pub(super) const REFUSED: ExitStatus = ExitStatus(41);
 /// force soon: one of nft removes and adds in one step, and says whether there may be rules
 /// of iptables.
 pub fn script(links: &Links) -> String {
-    render_script(&derive_rules(links, &group_limits(links, &[])))
+    render_script(&derive_rules(links, &group_limits(links, &[]), &[]))
 }
 
 pub(super) fn render_script(rules: &[Rule]) -> String {

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
+use banquet_sdk::link_control::PeerRule;
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
-    Orphan, Peers, PluginInfo, Power, Result, State, Status,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, LinkFault, Links,
+    Network, Orphan, Peers, PluginInfo, Result, Routes, SnapshotControl, Snapshots, State, Status,
 };
 
 use super::call::Uses;
@@ -40,6 +42,22 @@ impl Remote {
     fn cannot(&self, what: &str) -> Error {
         Error::unsupported(format!("driver {} cannot {what}", self.0.program.name))
     }
+
+    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
+        let fault = match fault {
+            LinkFault::Filter if self.0.hello().is_ok_and(|it| it.capabilities.filters) => fault,
+            LinkFault::Filter if self.0.has(Method::Links) => {
+                return Some(Error::unsupported(
+                    "this plugin sets links by itself, and can only cut, delay and drop",
+                ));
+            }
+            // The kitchen sets filters in the same way as it drops packets.
+            LinkFault::Filter => LinkFault::Drop,
+            other => other,
+        };
+        let context = Box::new(cx.into());
+        self.lack(cx, Request::Lacks(LacksParams { context, fault }))
+    }
 }
 
 #[async_trait]
@@ -54,12 +72,11 @@ impl Driver for Remote {
         };
         let can = &hello.capabilities;
         Capabilities {
-            power: can.power.clone(),
             names_resolve: can.names_resolve,
-            snapshots: can.snapshots,
             workstation: can.workstation,
             transport: can.transport.clone().map(Into::into),
             diff: self.0.has(Method::Diff),
+            ..Capabilities::default()
         }
     }
 
@@ -103,91 +120,26 @@ impl Driver for Remote {
         Ok(status)
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        if !self.0.has(Method::Power) || !self.capabilities().power.contains(&power) {
-            return Err(self.cannot(&format!("{power:?}").to_lowercase()));
-        }
-        let request = Request::Power(PowerParams {
-            context: Box::new(cx.into()),
-            state: state.values().clone(),
-            power,
-        });
-        self.change(cx, state, request).await
-    }
-
-    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
-        if !self.0.has(Method::Links) {
-            return Ok(false);
-        }
-        let request = Request::Links(LinksParams {
-            context: Box::new(cx.into()),
-            state: state.values().clone(),
-            links: wanted.into(),
-        });
-        self.change(cx, state, request).await.map(|()| true)
-    }
-
-    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
         let context = Box::new(cx.into());
-        self.lack(cx, Request::LacksPower(LacksPowerParams { context, power }))
-    }
-
-    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        let fault = match fault {
-            LinkFault::Filter if self.0.hello().is_ok_and(|it| it.capabilities.filters) => fault,
-            LinkFault::Filter if self.0.has(Method::Links) => {
-                return Some(Error::unsupported(
-                    "this plugin sets links by itself, and can only cut, delay and drop",
-                ));
+        let request = match feature {
+            Feature::Power(Switch::Plain(power)) => {
+                Request::LacksPower(LacksPowerParams { context, power })
             }
-            // The kitchen sets filters in the same way as it drops packets.
-            LinkFault::Filter => LinkFault::Drop,
-            other => other,
+            Feature::Link(fault) => return self.lacks_link(cx, fault),
+            Feature::Inside(fault) => {
+                let fault = fault.clone();
+                Request::LacksInside(LacksInsideParams { context, fault })
+            }
+            Feature::Power(_) | Feature::PeerRules | Feature::Snapshots => return None,
         };
-        let context = Box::new(cx.into());
-        self.lack(cx, Request::Lacks(LacksParams { context, fault }))
-    }
-
-    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
-        let (context, fault) = (Box::new(cx.into()), fault.clone());
-        let params = LacksInsideParams { context, fault };
-        self.lack(cx, Request::LacksInside(params))
-    }
-
-    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        let request = Request::Network(with_state(cx, state));
-        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
-        Ok(prefix)
-    }
-
-    async fn local_prefix(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        let request = Request::LocalPrefix(with_state(cx, state));
-        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
-        Ok(prefix.unwrap_or_default())
+        self.lack(cx, request)
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
         let request = Request::Diff(with_state(cx, state));
         let DiffResult { paths } = self.0.call(cx, request, Uses::default()).await?;
         Ok(paths)
-    }
-
-    async fn snapshot(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        disk: &Disk,
-        action: DiskAction,
-    ) -> Result<Option<u64>> {
-        let params = SnapshotParams {
-            context: plain(cx).context,
-            state: state.values().clone(),
-            disk: disk.clone(),
-            action,
-        };
-        let request = Request::Snapshot(params);
-        let SnapshotResult { bytes, .. } = self.0.call(cx, request, Uses::state(state)).await?;
-        Ok(bytes)
     }
 
     async fn image_version(&self, cx: &Context) -> Result<String> {
@@ -224,5 +176,115 @@ impl Driver for Remote {
         let ReclaimResult { reclaimed } =
             self.0.call_optional(cx, request, Uses::default()).await?;
         Ok(reclaimed)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        (self.kind() != Snapshots::Unsupported).then_some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Remote {
+    fn supports(&self, switch: Switch) -> bool {
+        let Switch::Plain(power) = switch else {
+            return false;
+        };
+        self.0
+            .hello()
+            .is_ok_and(|hello| hello.capabilities.power.contains(&power))
+    }
+
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let power = switch.power();
+        if !self.0.has(Method::Power) {
+            return Err(self.cannot(&format!("{power:?}").to_lowercase()));
+        }
+        let request = Request::Power(PowerParams {
+            context: Box::new(cx.into()),
+            state: state.values().clone(),
+            power,
+        });
+        self.change(cx, state, request).await?;
+        Ok(None)
+    }
+}
+
+#[async_trait]
+impl Network for Remote {
+    async fn set(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        wanted: &Links,
+        _rules: &[PeerRule],
+    ) -> Result<bool> {
+        if !self.0.has(Method::Links) {
+            return Ok(false);
+        }
+        let request = Request::Links(LinksParams {
+            context: Box::new(cx.into()),
+            state: state.values().clone(),
+            links: wanted.into(),
+        });
+        self.change(cx, state, request).await.map(|()| true)
+    }
+
+    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+        let request = Request::Network(with_state(cx, state));
+        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
+        Ok(prefix)
+    }
+}
+
+#[async_trait]
+impl Routes for Remote {
+    async fn local_prefix(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        let request = Request::LocalPrefix(with_state(cx, state));
+        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
+        Ok(prefix.unwrap_or_default())
+    }
+}
+
+#[async_trait]
+impl SnapshotControl for Remote {
+    fn kind(&self) -> Snapshots {
+        self.0
+            .hello()
+            .map_or(Snapshots::Unsupported, |hello| hello.capabilities.snapshots)
+    }
+
+    async fn apply(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        disk: &Disk,
+        action: DiskAction,
+    ) -> Result<Option<u64>> {
+        let params = SnapshotParams {
+            context: plain(cx).context,
+            state: state.values().clone(),
+            disk: disk.clone(),
+            action,
+        };
+        let request = Request::Snapshot(params);
+        let SnapshotResult { bytes, .. } = self.0.call(cx, request, Uses::state(state)).await?;
+        Ok(bytes)
     }
 }

@@ -1,7 +1,8 @@
 //! Answers for a driver.
 
 use banquet_sdk::names::NotAName;
-use banquet_sdk::{Driver, Error, PluginInfo};
+use banquet_sdk::power_control::Switch;
+use banquet_sdk::{Context, Driver, Error, Feature, PluginInfo};
 use banquet_sdk_tools::links;
 use banquet_sdk_tools::settings::check;
 
@@ -15,10 +16,10 @@ use crate::message::{
 pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
     let can = driver.capabilities();
     let mut capabilities = Capabilities {
-        power: can.power,
+        power: driver.power_actions(),
         names_resolve: can.names_resolve,
         filters: true,
-        snapshots: can.snapshots,
+        snapshots: driver.snapshot_kind(),
         workstation: can.workstation,
         transport: can.transport.map(std::borrow::Cow::into_owned),
         ..capable("driver")
@@ -55,13 +56,13 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
         }
         Request::Power(it) => {
             let (cx, mut state) = (course.cx(*it.context), course.state(it.state));
-            let work = driver.power(&cx, &mut state, it.power);
-            done(course.until_cancelled(work).await, &state)
+            let work = driver.switch(&cx, &mut state, Switch::Plain(it.power));
+            done(course.until_cancelled(work).await.map(drop), &state)
         }
         Request::Links(it) => {
             let (cx, mut state) = (course.cx(*it.context), course.state(it.state));
             let wanted = it.links.into();
-            let work = links::set(driver, &cx, &mut state, &wanted);
+            let work = links::set(driver, &cx, &mut state, &wanted, &[]);
             done(course.until_cancelled(work).await, &state)
         }
         Request::Package(it) => {
@@ -77,8 +78,8 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
     }
 }
 
-fn lack(reason: Option<Error>) -> Answer {
-    let lacks = reason.map(Into::into);
+fn lack(driver: &dyn Driver, cx: &Context, feature: Feature<'_>) -> Answer {
+    let lacks = driver.lacks(cx, feature).map(Into::into);
     plain(Ok(LacksResult { lacks }))
 }
 
@@ -100,19 +101,24 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
             let status = course.until_cancelled(driver.status(&cx, &state)).await;
             plain(status.map(|status| StatusResult { status }))
         }
-        Request::Lacks(it) => lack(driver.lacks_link(&course.cx(*it.context), it.fault)),
-        Request::LacksPower(it) => lack(driver.lacks_power(&course.cx(*it.context), it.power)),
-        Request::LacksInside(it) => lack(driver.lacks_inside(&course.cx(*it.context), &it.fault)),
+        Request::Lacks(it) => lack(driver, &course.cx(*it.context), Feature::Link(it.fault)),
+        Request::LacksPower(it) => {
+            let feature = Feature::Power(Switch::Plain(it.power));
+            lack(driver, &course.cx(*it.context), feature)
+        }
+        Request::LacksInside(it) => {
+            lack(driver, &course.cx(*it.context), Feature::Inside(&it.fault))
+        }
         Request::Network(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
             let prefix = course
-                .until_cancelled(driver.network_prefix(&cx, &state))
+                .until_cancelled(driver.network().command_prefix(&cx, &state))
                 .await;
             plain(prefix.map(|prefix| PrefixResult { prefix }))
         }
         Request::LocalPrefix(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
-            let work = driver.local_prefix(&cx, &state);
+            let work = driver.routes().local_prefix(&cx, &state);
             let prefix = course.until_cancelled(work).await.map(Some);
             plain(prefix.map(|prefix| PrefixResult { prefix }))
         }

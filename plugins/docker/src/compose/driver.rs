@@ -5,13 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
+use banquet_sdk::link_control::{Interfaces, PeerRule};
+use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
-    PluginInfo, PortStream, Power, Relay, RelayPlace, Result, Services, State, Status,
+    Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Links, Network, Orphan,
+    Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Services, State, Status,
 };
 use banquet_sdk_tools::compose::{NAME, Program};
 
@@ -23,8 +24,9 @@ use super::settings::{Settings, docker_context, no_service};
 use super::stored_file::read_file;
 use super::{cleanup, creation, member};
 use crate::containers::volumes::remove_volumes_by_name;
-use crate::containers::{find, replace, volume_marker};
+use crate::containers::{find, volume_marker};
 use crate::driver::Docker;
+use crate::power::control::refuse_network_mode;
 
 /// Runs the services of Compose files as the members of a cluster.
 #[derive(Debug)]
@@ -42,16 +44,24 @@ impl Compose {
 }
 
 #[async_trait]
-impl LinkControl for Compose {
-    fn lacks_rules(&self, cx: &Context) -> Option<Error> {
-        self.docker.lacks_rules(&docker_context(cx))
+impl Network for Compose {
+    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+        self.docker.command_prefix(&docker_context(cx), state).await
+    }
+
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        self.docker.addresses(&docker_context(cx), state).await
+    }
+
+    fn takes_peer_rules(&self) -> bool {
+        true
     }
 
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         self.docker.interfaces(&docker_context(cx), state).await
     }
 
-    async fn set_rules(
+    async fn set(
         &self,
         cx: &Context,
         state: &mut State,
@@ -59,7 +69,7 @@ impl LinkControl for Compose {
         rules: &[PeerRule],
     ) -> Result<bool> {
         self.docker
-            .set_rules(&docker_context(cx), state, wanted, rules)
+            .set(&docker_context(cx), state, wanted, rules)
             .await
     }
 
@@ -87,15 +97,15 @@ impl Driver for Compose {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             names_resolve: true,
             diff: true,
             transport: self.docker.capabilities().transport,
+            may_change_address: true,
             ..Capabilities::default()
         }
     }
 
-    fn as_services(&self) -> Option<&dyn Services> {
+    fn services(&self) -> Option<&dyn Services> {
         Some(&self.services)
     }
 
@@ -226,113 +236,22 @@ impl Driver for Compose {
         self.docker.status(&docker_context(cx), state).await
     }
 
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
-        Some(self)
-    }
-
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        if power == Power::Start && state.get(replace::REPLACING).is_some() {
-            return self.recreate(cx, state).await;
-        }
-        if power == Power::Stop {
-            return self.shut_down(cx, state).await.map(drop);
-        }
-        if !matches!(power, Power::Start | Power::Reboot) {
-            return self.docker.power(&docker_context(cx), state, power).await;
-        }
-        let before = state.get("address").cloned();
-        let starting = self.start(cx, state, power);
-        cx.bounded("the start of the container", starting).await?;
-        if let Some(now) = state
-            .str("address")
-            .filter(|now| before.is_some_and(|it| it != *now))
-        {
-            cx.note(format!("the engine has given it another address: {now}"))
-                .await;
-        }
-        Ok(())
-    }
-
-    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        let service = cx.config::<Settings>().and_then(|it| it.service(cx)).ok()?;
-        match service.network_mode.as_deref() {
-            Some("host") => Some(
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        let service = || cx.config::<Settings>().and_then(|it| it.service(cx)).ok();
+        let refusal = match feature {
+            Feature::Inside(fault) => return lacks_inside(cx, fault),
+            Feature::Power(switch) => service()?
+                .network_mode
+                .and_then(|mode| refuse_network_mode(&mode, switch)),
+            Feature::Link(_) if service()?.network_mode.as_deref() == Some("host") => Some(
                 Error::unsupported(
                     "the service uses the network of the host, which a network fault would hit too",
                 )
                 .hint("Remove `network_mode: host`, or leave the service out of the fault."),
             ),
-            _ => self.docker.lacks_link(&docker_context(cx), fault),
-        }
-    }
-
-    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
-        let settings: Settings = cx.config().ok()?;
-        let service = settings.service(cx).ok()?;
-        match fault {
-            InsideFault::Signal => service.shares_host_processes.then(|| {
-                Error::unsupported("the service shares the processes of its host")
-                    .hint("Remove `pid: host`.")
-            }),
-            InsideFault::Fill(path) => {
-                let mut mounts = service.other_file_systems;
-                if settings.policy(cx).ok()?.options.has_memory_volumes {
-                    mounts.extend(service.plain_volume_paths);
-                }
-                let is_mounted = mounts
-                    .iter()
-                    .any(|mount| Path::new(path).starts_with(mount));
-                (!is_mounted).then(|| {
-                    Error::unsupported(format!("{path} is on a disk of the host"))
-                        .hint(format!(
-                            "Give the service `tmpfs: [\"{path}:size=64m\"]`. For a named volume, write `volumes: memory` in `compose`."
-                        ))
-                        .hint("If the path leads through a link, write the real path.")
-                })
-            }
-        }
-    }
-
-    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
-        self.docker.links(&docker_context(cx), state, wanted).await
-    }
-
-    fn as_link_control(&self) -> Option<&dyn LinkControl> {
-        Some(self)
-    }
-
-    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        self.docker.network_prefix(&docker_context(cx), state).await
-    }
-
-    fn may_change_address(&self) -> bool {
-        true
-    }
-
-    async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
-        self.docker.has_route(&docker_context(cx), state).await
-    }
-
-    async fn check_port_access(&self, cx: &Context) -> Result<()> {
-        self.docker.check_port_access(&docker_context(cx)).await
-    }
-
-    async fn relay(
-        &self,
-        cx: &Context,
-        state: &State,
-        place: RelayPlace,
-    ) -> Result<Option<Arc<dyn Relay>>> {
-        let mut state = state.clone();
-        // Requests to the network start beside the container that has the address.
-        if let (RelayPlace::Network, Some(owner)) = (place, state.str(banquet_sdk::NETWORK_OWNER)) {
-            state.set(find::ID, container_name(&cx.identity, owner));
-        }
-        self.docker.relay(&docker_context(cx), &state, place).await
-    }
-
-    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        self.docker.addresses(&docker_context(cx), state).await
+            _ => None,
+        };
+        refusal.or_else(|| self.docker.lacks(&docker_context(cx), feature))
     }
 
     /// The files of a service are left alone. Compose resolves the names of its peers.
@@ -358,7 +277,7 @@ impl Driver for Compose {
         self.docker.package(&docker_context(cx), state).await
     }
 
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
         Some(self)
     }
 
@@ -389,10 +308,78 @@ impl Driver for Compose {
         }
         Ok(true)
     }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn network(&self) -> &dyn Network {
+        self
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+
+    fn main_process(&self) -> Option<&dyn MainProcess> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Routes for Compose {
+    async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
+        self.docker.has_route(&docker_context(cx), state).await
+    }
+
+    async fn check_port_access(&self, cx: &Context) -> Result<()> {
+        self.docker.check_port_access(&docker_context(cx)).await
+    }
+
+    async fn relay(
+        &self,
+        cx: &Context,
+        state: &State,
+        place: RelayPlace,
+    ) -> Result<Option<Arc<dyn Relay>>> {
+        let mut state = state.clone();
+        // Requests to the network start beside the container that has the address.
+        if let (RelayPlace::Network, Some(owner)) = (place, state.str(banquet_sdk::NETWORK_OWNER)) {
+            state.set(find::ID, container_name(&cx.identity, owner));
+        }
+        self.docker.relay(&docker_context(cx), &state, place).await
+    }
 }
 
 impl Monitoring for Compose {
     fn monitor(&self, effort: Effort) -> Box<dyn Monitor> {
         Box::new(ServiceMonitor(self.docker.monitor(effort)))
+    }
+}
+
+fn lacks_inside(cx: &Context, fault: &InsideFault) -> Option<Error> {
+    let settings: Settings = cx.config().ok()?;
+    let service = settings.service(cx).ok()?;
+    match fault {
+        InsideFault::Signal => service.shares_host_processes.then(|| {
+            Error::unsupported("the service shares the processes of its host")
+                .hint("Remove `pid: host`.")
+        }),
+        InsideFault::Fill(path) => {
+            let mut mounts = service.other_file_systems;
+            if settings.policy(cx).ok()?.options.has_memory_volumes {
+                mounts.extend(service.plain_volume_paths);
+            }
+            let is_mounted = mounts
+                .iter()
+                .any(|mount| Path::new(path).starts_with(mount));
+            (!is_mounted).then(|| {
+                    Error::unsupported(format!("{path} is on a disk of the host"))
+                        .hint(format!(
+                            "Give the service `tmpfs: [\"{path}:size=64m\"]`. For a named volume, write `volumes: memory` in `compose`."
+                        ))
+                        .hint("If the path leads through a link, write the real path.")
+                })
+        }
     }
 }

@@ -5,53 +5,82 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::main_process::{Launch, MainProcess, Process};
-use banquet_sdk::power_control::{PowerControl, PowerFeature, Shutdown};
-use banquet_sdk::{Context, Error, Result, State};
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
+use banquet_sdk::{Context, Power, Result, State};
 
 use super::driver::Compose;
 use super::hooks::Hooks;
 use super::settings::{Settings, docker_context};
 use super::{member, replacement, restart_policy};
 use crate::containers::anonymous_volumes::AnonymousVolumes;
-use crate::power::control::refuse_network_mode;
+use crate::containers::replace;
 
 #[async_trait]
 impl PowerControl for Compose {
-    fn lacks_feature(&self, cx: &Context, feature: PowerFeature) -> Option<Error> {
-        let service = cx.config::<Settings>().and_then(|it| it.service(cx)).ok()?;
-        let refusal = service
-            .network_mode
-            .and_then(|mode| refuse_network_mode(&mode, feature));
-        refusal.or_else(|| self.docker.lacks_feature(&docker_context(cx), feature))
-    }
-
-    fn as_main_process(&self) -> Option<&dyn MainProcess> {
-        Some(self)
-    }
-
-    fn keeps_unsynced_writes(&self) -> bool {
+    fn supports(&self, _switch: Switch) -> bool {
         true
     }
 
-    async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        self.stop_container(cx, state, None).await
-    }
-
-    fn accepts_stop_timeout(&self) -> bool {
-        true
-    }
-
-    async fn shut_down_within(
+    async fn switch(
         &self,
         cx: &Context,
         state: &mut State,
-        limit: Duration,
+        switch: Switch,
     ) -> Result<Option<Shutdown>> {
-        self.stop_container(cx, state, Some(limit)).await
+        match switch {
+            Switch::Plain(power) => self.set_power(cx, state, power).await?,
+            Switch::Restart => self.set_power(cx, state, Power::Reboot).await?,
+            Switch::ShutDown(limit) => return self.stop_container(cx, state, limit).await,
+            Switch::SilentKill => {
+                return self.docker.switch(&docker_context(cx), state, switch).await;
+            }
+            Switch::StartAtNewAddress => self.start_at_new_address(cx, state).await?,
+            Switch::Recreate {
+                drops_anonymous_volumes,
+            } => {
+                let fate = if drops_anonymous_volumes {
+                    AnonymousVolumes::Drop
+                } else {
+                    AnonymousVolumes::Keep
+                };
+                self.replace_container(cx, state, fate).await?;
+            }
+        }
+        Ok(None)
     }
 
-    async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.docker.kill_silently(&docker_context(cx), state).await
+    fn keeps_unsynced_writes(&self) -> Option<bool> {
+        Some(true)
+    }
+}
+
+impl Compose {
+    async fn set_power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        if power == Power::Start && state.get(replace::REPLACING).is_some() {
+            return self
+                .replace_container(cx, state, AnonymousVolumes::Keep)
+                .await;
+        }
+        if power == Power::Stop {
+            return self.stop_container(cx, state, None).await.map(drop);
+        }
+        if !matches!(power, Power::Start | Power::Reboot) {
+            return self
+                .docker
+                .set_power(&docker_context(cx), state, power)
+                .await;
+        }
+        let before = state.get("address").cloned();
+        let starting = self.start(cx, state, power);
+        cx.bounded("the start of the container", starting).await?;
+        if let Some(now) = state
+            .str("address")
+            .filter(|now| before.is_some_and(|it| it != *now))
+        {
+            cx.note(format!("the engine has given it another address: {now}"))
+                .await;
+        }
+        Ok(())
     }
 
     async fn start_at_new_address(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -64,23 +93,7 @@ impl PowerControl for Compose {
         cx.bounded("the start of the container", starting).await
     }
 
-    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.replace_container(cx, state, AnonymousVolumes::Keep)
-            .await
-    }
-
-    async fn recreate_without_anonymous_volumes(
-        &self,
-        cx: &Context,
-        state: &mut State,
-    ) -> Result<()> {
-        self.replace_container(cx, state, AnonymousVolumes::Drop)
-            .await
-    }
-}
-
-impl Compose {
-    async fn stop_container(
+    pub(super) async fn stop_container(
         &self,
         cx: &Context,
         state: &mut State,

@@ -1,6 +1,5 @@
 //! Starts a service that exists, with its hooks and the services that share its network.
 
-use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{Context, Power, Result, State, Status};
 
 use super::driver::Compose;
@@ -36,7 +35,7 @@ impl Compose {
         switcher.repair(state).await?;
         let mut is_on = switcher.look_up().await?.is_on();
         if is_on && power == Power::Reboot {
-            self.shut_down(cx, state).await?;
+            self.stop_container(cx, state, None).await?;
             is_on = false;
         }
         let hooks = Hooks::read(engine, cx)?;

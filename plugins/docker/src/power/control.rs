@@ -4,11 +4,11 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use banquet_macros::async_trait;
-use banquet_sdk::main_process::MainProcess;
-use banquet_sdk::power_control::{PowerControl, PowerFeature, Shutdown};
-use banquet_sdk::{Context, Error, Result, State};
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
+use banquet_sdk::{Context, Error, Power, Result, State};
 
 use super::placeholders;
+use crate::config::spec::Spec;
 use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::containers::replace;
 use crate::driver::Docker;
@@ -17,60 +17,67 @@ use crate::networks::{links, shared_network};
 
 #[async_trait]
 impl PowerControl for Docker {
-    fn lacks_feature(&self, cx: &Context, feature: PowerFeature) -> Option<Error> {
-        let spec = self.settings(cx).ok()?;
-        let refusal = spec
-            .network
-            .as_deref()
-            .and_then(|mode| refuse_network_mode(mode, feature));
-        refusal.or_else(|| match feature {
-            PowerFeature::SilentKill => links::lacks_rules(&spec),
-            PowerFeature::NewAddress => helper::missing_program(),
-            PowerFeature::Recreate
-                if spec
-                    .fields
-                    .contains(&("/HostConfig/AutoRemove", true.into())) =>
-            {
-                Some(
-                    Error::unsupported(
-                        "with `--rm`, the engine removes the container's volumes when it stops",
-                    )
-                    .hint("Leave `--rm` out of `run_options`."),
-                )
-            }
-            _ => None,
-        })
-    }
-
-    fn as_main_process(&self) -> Option<&dyn MainProcess> {
-        Some(self)
-    }
-
-    fn keeps_unsynced_writes(&self) -> bool {
+    fn supports(&self, _switch: Switch) -> bool {
         true
     }
 
-    async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        self.stop_container(cx, state, None).await
-    }
-
-    fn accepts_stop_timeout(&self) -> bool {
-        true
-    }
-
-    async fn shut_down_within(
+    async fn switch(
         &self,
         cx: &Context,
         state: &mut State,
-        limit: Duration,
+        switch: Switch,
     ) -> Result<Option<Shutdown>> {
-        self.stop_container(cx, state, Some(limit)).await
+        match switch {
+            Switch::Plain(_) | Switch::Restart => self.set_power(cx, state, switch.power()).await?,
+            Switch::ShutDown(limit) => return self.stop_container(cx, state, limit).await,
+            Switch::SilentKill => {
+                let switcher = self.switcher(cx, state).await?;
+                cx.bounded("the kill of the container", switcher.kill_silently(state))
+                    .await?;
+            }
+            Switch::StartAtNewAddress => self.start_at_new_address(cx, state).await?,
+            Switch::Recreate {
+                drops_anonymous_volumes,
+            } => {
+                let fate = if drops_anonymous_volumes {
+                    AnonymousVolumes::Drop
+                } else {
+                    AnonymousVolumes::Keep
+                };
+                self.replace_container(cx, state, fate).await?;
+            }
+        }
+        Ok(None)
     }
 
-    async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
+    fn keeps_unsynced_writes(&self) -> Option<bool> {
+        Some(true)
+    }
+}
+
+impl Docker {
+    pub(crate) async fn set_power(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        power: Power,
+    ) -> Result<()> {
+        if power == Power::Start && state.get(replace::REPLACING).is_some() {
+            return self
+                .replace_container(cx, state, AnonymousVolumes::Keep)
+                .await;
+        }
         let switcher = self.switcher(cx, state).await?;
-        cx.bounded("the kill of the container", switcher.kill_silently(state))
-            .await
+        let word = format!("{power:?}").to_lowercase();
+        cx.bounded(
+            &format!("the {word} of the container"),
+            switcher.switch(state, power),
+        )
+        .await?;
+        if matches!(power, Power::Start | Power::Reboot) {
+            self.finish_start(&switcher, state).await?;
+        }
+        Ok(())
     }
 
     async fn start_at_new_address(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -83,22 +90,6 @@ impl PowerControl for Docker {
         self.finish_start(&switcher, state).await
     }
 
-    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.replace_container(cx, state, AnonymousVolumes::Keep)
-            .await
-    }
-
-    async fn recreate_without_anonymous_volumes(
-        &self,
-        cx: &Context,
-        state: &mut State,
-    ) -> Result<()> {
-        self.replace_container(cx, state, AnonymousVolumes::Drop)
-            .await
-    }
-}
-
-impl Docker {
     async fn stop_container(
         &self,
         cx: &Context,
@@ -139,22 +130,44 @@ impl Docker {
     }
 }
 
-/// Why a container with this network mode cannot have `feature`.
-pub fn refuse_network_mode(mode: &str, feature: PowerFeature) -> Option<Error> {
+/// Why these settings rule `switch` out.
+pub fn lacks(spec: &Spec, switch: Switch) -> Option<Error> {
+    let refusal = spec
+        .network
+        .as_deref()
+        .and_then(|mode| refuse_network_mode(mode, switch));
+    let is_removed = spec
+        .fields
+        .contains(&("/HostConfig/AutoRemove", true.into()));
+    refusal.or_else(|| match switch {
+        Switch::SilentKill => links::lacks_rules(spec),
+        Switch::StartAtNewAddress => helper::missing_program(),
+        Switch::Recreate { .. } if is_removed => Some(
+            Error::unsupported(
+                "with `--rm`, the engine removes the container's volumes when it stops",
+            )
+            .hint("Leave `--rm` out of `run_options`."),
+        ),
+        _ => None,
+    })
+}
+
+/// Why a container with this network mode cannot do `switch`.
+pub fn refuse_network_mode(mode: &str, switch: Switch) -> Option<Error> {
     let service = mode
         .strip_prefix("service:")
         .map(|name| format!("the service {name}"));
     let message = match (
-        feature,
+        switch,
         service.or_else(|| shared_network::network_owner(mode)),
     ) {
-        (PowerFeature::SilentKill, Some(owner)) => {
+        (Switch::SilentKill, Some(owner)) => {
             format!("the container shares the network of {owner}, which `silent` would cut off too")
         }
-        (PowerFeature::NewAddress, Some(owner)) => {
+        (Switch::StartAtNewAddress, Some(owner)) => {
             format!("the container shares the network of {owner}, and has no address of its own")
         }
-        (PowerFeature::NewAddress, None) if mode == "none" => {
+        (Switch::StartAtNewAddress, None) if mode == "none" => {
             "the container has no network, and so no address".into()
         }
         _ => return None,

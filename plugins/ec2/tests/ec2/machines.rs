@@ -1,6 +1,7 @@
 //! What becomes of a section: image, user, market, place, user data.
 
-use banquet_sdk::{Driver, Power, Status};
+use banquet_sdk::power_control::{PowerControl, Switch};
+use banquet_sdk::{Power, Status};
 use banquet_test_kit::needs;
 use serde_json::json;
 
@@ -157,7 +158,7 @@ async fn a_machine_that_was_switched_off_is_switched_on_by_create() {
     let id = web.id();
     let stopped = project
         .driver
-        .power(&web.cx, &mut web.state, Power::Stop)
+        .switch(&web.cx, &mut web.state, Switch::Plain(Power::Stop))
         .await;
     stopped.unwrap();
     assert_eq!(web.status().await, Status::Stopped);

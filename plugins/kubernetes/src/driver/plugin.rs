@@ -1,7 +1,8 @@
 //! The driver as the contract has it.
 
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Finding, LinkFault, LocalPath, Orphan, PluginInfo, Power,
+    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Orphan, PluginInfo, Power,
     Result, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker::is_on;
@@ -87,7 +88,6 @@ impl Driver for Kubernetes {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             transport: Some("kubernetes".into()),
             ..Capabilities::default()
         }
@@ -132,21 +132,21 @@ impl Driver for Kubernetes {
         cx.bounded("asking for the pod", work).await
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        let member = self.member(cx, state).await?;
-        cx.bounded("switching the pod", power::switch(&member, state, power))
-            .await
-    }
-
-    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
-        power::lacks(cx, &Settings::of(cx).ok()?, power)
-    }
-
-    fn lacks_link(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
-        (!manifest::has_capability(&manifest::planned(cx).ok()?, "NET_ADMIN")).then(|| {
-            Error::unsupported("the pod may not change its network")
-                .hint("Set `cap_add: NET_ADMIN` on the driver, and use an image with nft.")
-        })
+    fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        match feature {
+            Feature::Power(Switch::Plain(power)) => {
+                power::lacks(cx, &Settings::of(cx).ok()?, power)
+            }
+            Feature::Link(_)
+                if !manifest::has_capability(&manifest::planned(cx).ok()?, "NET_ADMIN") =>
+            {
+                Some(
+                    Error::unsupported("the pod may not change its network")
+                        .hint("Set `cap_add: NET_ADMIN` on the driver, and use an image with nft."),
+                )
+            }
+            _ => None,
+        }
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
@@ -166,6 +166,28 @@ impl Driver for Kubernetes {
         remove::one(&member, &object, &orphan.identity)
             .await
             .map(|()| true)
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl PowerControl for Kubernetes {
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        let member = self.member(cx, state).await?;
+        cx.bounded(
+            "switching the pod",
+            power::switch(&member, state, switch.power()),
+        )
+        .await?;
+        Ok(None)
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::links::rules::{Direction, derive_rules_with};
+use banquet_sdk_tools::links::rules::{Direction, derive_rules};
 use rand::RngExt;
 use rand::rngs::StdRng;
 
@@ -85,7 +85,7 @@ impl Fabric {
             rules,
         } = faults;
         port.faults
-            .replace(derive_rules_with(&links, &limits, &rules), now);
+            .replace(derive_rules(&links, &limits, &rules), now);
     }
 
     /// The first call of a `session` starts the counters.

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::LinkControl;
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown};
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, Orphan, Peers,
-    PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, LinkFault, Network,
+    Orphan, Peers, PluginInfo, Power, Residue, Result, Routes, SnapshotControl, Snapshots, State,
+    Status, WeakSetting,
 };
 use banquet_sdk_tools::links::holders;
 use banquet_sdk_tools::outside::file::{INSTANT, within};
@@ -244,6 +244,33 @@ impl SandboxDriver {
         let mut call = self.helper.ask(&labels, &request, false).await?;
         call.answer().await.map(drop)
     }
+
+    pub(super) async fn set_power(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        power: Power,
+    ) -> Result<()> {
+        let work = async {
+            if self.status(cx, state).await? == Status::Absent {
+                return Err(Error::machine("there is no sandbox").hint("Create it first."));
+            }
+            check_version(state)?;
+            match power {
+                Power::Stop => self.stop(cx, state).await.map(drop),
+                Power::Kill => self.cut(cx, state).await,
+                Power::Pause => self.freeze(cx, running(state)?, true).await,
+                Power::Resume => self.freeze(cx, running(state)?, false).await,
+                Power::Start if working_init(state).is_some() => Ok(()),
+                Power::Start => self.boot(cx, state, LayerSource::Kept).await,
+                Power::Reboot => {
+                    self.stop(cx, state).await?;
+                    self.boot(cx, state, LayerSource::Kept).await
+                }
+            }
+        };
+        cx.bounded("switching the sandbox", work).await
+    }
 }
 
 /// What `kitchen doctor` reports.
@@ -271,17 +298,12 @@ impl Driver for SandboxDriver {
         }
     }
 
-    fn is_volatile(&self) -> bool {
-        true
-    }
-
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: Power::ALL.into(),
             names_resolve: true,
             diff: true,
-            snapshots: Snapshots::Quick,
             transport: Some("sandbox".into()),
+            is_volatile: true,
             ..Capabilities::default()
         }
     }
@@ -381,53 +403,8 @@ impl Driver for SandboxDriver {
         Ok(status_of(state))
     }
 
-    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        let work = async {
-            if self.status(cx, state).await? == Status::Absent {
-                return Err(Error::machine("there is no sandbox").hint("Create it first."));
-            }
-            check_version(state)?;
-            match power {
-                Power::Stop => self.stop(cx, state).await.map(drop),
-                Power::Kill => self.cut(cx, state).await,
-                Power::Pause => self.freeze(cx, running(state)?, true).await,
-                Power::Resume => self.freeze(cx, running(state)?, false).await,
-                Power::Start if working_init(state).is_some() => Ok(()),
-                Power::Start => self.boot(cx, state, LayerSource::Kept).await,
-                Power::Reboot => {
-                    self.stop(cx, state).await?;
-                    self.boot(cx, state, LayerSource::Kept).await
-                }
-            }
-        };
-        cx.bounded("switching the sandbox", work).await
-    }
-
-    fn as_power_control(&self) -> Option<&dyn PowerControl> {
-        Some(self)
-    }
-
-    async fn local_prefix(&self, _cx: &Context, state: &State) -> Result<Vec<String>> {
-        let keeper = keeper_of(state)
-            .filter(Keeper::lives)
-            .ok_or_else(|| Error::machine("the sandbox's network does not exist"))?;
-        Ok(self.helper.entering("net", keeper.target))
-    }
-
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(true))
-    }
-
-    fn lacks_link(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
-        (fault == LinkFault::Delay).then(|| lacks_delay(&self.helper))?
-    }
-
-    fn as_link_control(&self) -> Option<&dyn LinkControl> {
-        Some(&self.helper)
-    }
-
-    async fn network_prefix(&self, _cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        Ok(Some(self.helper.entering("inside", running(state)?)))
+    fn lacks(&self, _cx: &Context, feature: Feature<'_>) -> Option<Error> {
+        (feature == Feature::Link(LinkFault::Delay)).then(|| lacks_delay(&self.helper))?
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
@@ -441,31 +418,11 @@ impl Driver for SandboxDriver {
             .unwrap_or_else(|_| Err(Error::timeout("listing the changed files", limit)))
     }
 
-    async fn snapshot(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        disk: &Disk,
-        action: DiskAction,
-    ) -> Result<Option<u64>> {
-        match action {
-            DiskAction::Save => {
-                let saving = self.start_transfer(cx, state, disk, Request::SaveLayer);
-                saving.await?.answer().await?;
-            }
-            DiskAction::Restore => self.boot(cx, state, LayerSource::Snapshot(disk)).await?,
-            DiskAction::Find => return Ok(disk.file.metadata().ok().map(|it| it.len())),
-            // The disk is its file.
-            DiskAction::Remove | DiskAction::Export | DiskAction::Import => {}
-        }
-        Ok(None)
-    }
-
     async fn image_version(&self, cx: &Context) -> Result<String> {
         Ok(image::version(cx, &cx.config::<Config>()?.rootfs))
     }
 
-    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+    fn monitoring(&self) -> Option<&dyn Monitoring> {
         Some(self)
     }
 
@@ -505,6 +462,63 @@ impl Driver for SandboxDriver {
         };
         processes::kill_all(cx, listed).await?;
         Ok(true)
+    }
+
+    fn snapshots(&self) -> Option<&dyn SnapshotControl> {
+        Some(self)
+    }
+
+    fn routes(&self) -> &dyn Routes {
+        self
+    }
+
+    fn network(&self) -> &dyn Network {
+        &self.helper
+    }
+
+    fn power(&self) -> Option<&dyn PowerControl> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Routes for SandboxDriver {
+    async fn local_prefix(&self, _cx: &Context, state: &State) -> Result<Vec<String>> {
+        let keeper = keeper_of(state)
+            .filter(Keeper::lives)
+            .ok_or_else(|| Error::machine("the sandbox's network does not exist"))?;
+        Ok(self.helper.entering("net", keeper.target))
+    }
+
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
+    }
+}
+
+#[async_trait]
+impl SnapshotControl for SandboxDriver {
+    fn kind(&self) -> Snapshots {
+        Snapshots::Quick
+    }
+
+    async fn apply(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        disk: &Disk,
+        action: DiskAction,
+    ) -> Result<Option<u64>> {
+        match action {
+            DiskAction::Save => {
+                let saving = self.start_transfer(cx, state, disk, Request::SaveLayer);
+                saving.await?.answer().await?;
+            }
+            DiskAction::Restore => self.boot(cx, state, LayerSource::Snapshot(disk)).await?,
+            DiskAction::Find => return Ok(disk.file.metadata().ok().map(|it| it.len())),
+            // The disk is its file.
+            DiskAction::Remove | DiskAction::Export | DiskAction::Import => {}
+        }
+        Ok(None)
     }
 }
 

@@ -1,10 +1,10 @@
 //! Network faults of a sandbox. The kitchen sends netlink messages into its network namespace.
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, LinkControl, PeerRule};
-use banquet_sdk::{Context, Error, Links, PortStream, Result, State};
+use banquet_sdk::link_control::{Interfaces, PeerRule};
+use banquet_sdk::{Context, Error, Links, Network, PortStream, Result, State};
 use banquet_sdk_tools::addresses::parse_address;
-use banquet_sdk_tools::links::rules::derive_rules_with;
+use banquet_sdk_tools::links::rules::derive_rules;
 use banquet_sdk_tools::links::{holders, kernel, shared_limits};
 use banquet_sdk_tools::monitor::{LocalStack, Sockets, open_sockets_of};
 
@@ -16,7 +16,15 @@ use crate::labels::Labels;
 use crate::wire::{Request, Target};
 
 #[async_trait]
-impl LinkControl for Helper {
+impl Network for Helper {
+    async fn command_prefix(&self, _cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+        Ok(Some(self.entering("inside", running(state)?)))
+    }
+
+    fn takes_peer_rules(&self) -> bool {
+        true
+    }
+
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         let stack = self.open_stack(cx, state).await?;
         Ok(holders::read_interfaces(&stack)
@@ -29,14 +37,14 @@ impl LinkControl for Helper {
             }))
     }
 
-    async fn set_rules(
+    async fn set(
         &self,
         cx: &Context,
         state: &mut State,
         links: &Links,
         peer_rules: &[PeerRule],
     ) -> Result<bool> {
-        let rules = derive_rules_with(links, &shared_limits(cx, links), peer_rules);
+        let rules = derive_rules(links, &shared_limits(cx, links), peer_rules);
         let launcher = HolderProcesses {
             helper: self,
             cx,

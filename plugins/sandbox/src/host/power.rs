@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use banquet_macros::async_trait;
-use banquet_sdk::power_control::{PowerControl, Shutdown};
+use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{Context, Result, State};
 use rustix::process::Signal;
 
@@ -17,16 +17,40 @@ use crate::wire::Request;
 
 #[async_trait]
 impl PowerControl for SandboxDriver {
-    fn keeps_unsynced_writes(&self) -> bool {
-        true
+    fn supports(&self, switch: Switch) -> bool {
+        !matches!(switch, Switch::ShutDown(Some(_)))
     }
 
-    async fn shut_down(&self, cx: &Context, state: &mut State) -> Result<Option<Shutdown>> {
-        layer_of(state)?;
-        cx.bounded("stopping the sandbox", self.stop(cx, state))
-            .await
+    async fn switch(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        switch: Switch,
+    ) -> Result<Option<Shutdown>> {
+        match switch {
+            Switch::Plain(_) | Switch::Restart => self.set_power(cx, state, switch.power()).await?,
+            Switch::ShutDown(_) => {
+                layer_of(state)?;
+                return cx
+                    .bounded("stopping the sandbox", self.stop(cx, state))
+                    .await;
+            }
+            Switch::SilentKill => self.kill_silently(cx, state).await?,
+            Switch::StartAtNewAddress => self.start_at_new_address(cx, state).await?,
+            Switch::Recreate { .. } => {
+                let booting = self.boot(cx, state, LayerSource::Image);
+                cx.bounded("recreating the sandbox", booting).await?;
+            }
+        }
+        Ok(None)
     }
 
+    fn keeps_unsynced_writes(&self) -> Option<bool> {
+        Some(true)
+    }
+}
+
+impl SandboxDriver {
     async fn kill_silently(&self, cx: &Context, state: &mut State) -> Result<()> {
         let work = async {
             state.set(keys::UNPLUGGED, true);
@@ -55,16 +79,6 @@ impl PowerControl for SandboxDriver {
         cx.bounded("moving the sandbox", work).await
     }
 
-    async fn recreate(&self, cx: &Context, state: &mut State) -> Result<()> {
-        cx.bounded(
-            "recreating the sandbox",
-            self.boot(cx, state, LayerSource::Image),
-        )
-        .await
-    }
-}
-
-impl SandboxDriver {
     /// Removes the instance's link, and returns its address.
     async fn unplug(&self, cx: &Context, state: &State) -> Result<Ipv4Addr> {
         let (keeper, id) = layer_of(state)?;

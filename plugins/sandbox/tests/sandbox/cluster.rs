@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use banquet_sdk::power_control::{PowerControl, Switch};
 use banquet_sdk::{Driver, Power};
 use banquet_test_kit::needs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -81,6 +82,7 @@ async fn members_reach_each_other_by_name_and_nothing_else_does() {
     assert_eq!(project.out(&members[2], ask).await, "hello from db");
     // From the workstation only through the group's network.
     let prefix = driver
+        .routes()
         .local_prefix(&members[0].cx, &members[0].state)
         .await
         .unwrap();
@@ -138,7 +140,10 @@ async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
     let mut alone = members[1].cx.clone();
     alone.identity.cluster = None;
     let Machine { cx, state, .. } = &mut members[1];
-    driver.power(&alone, state, Power::Reboot).await.unwrap();
+    driver
+        .switch(&alone, state, Switch::Plain(Power::Reboot))
+        .await
+        .unwrap();
     driver.create(cx, state).await.unwrap();
     assert_eq!(project.out(&members[1], "cat /etc/marker").await, "x");
     let Machine { state, .. } = &mut members[1];

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use banquet_sdk::power_control::{PowerControl, Switch};
 use banquet_sdk::{Driver, Power, Status};
 use banquet_test_kit::needs;
 
@@ -102,7 +103,10 @@ async fn power_and_the_layer_that_survives_it() {
         (Power::Start, Status::Running),
     ] {
         let Machine { cx, state, .. } = &mut machine;
-        driver.power(cx, state, power).await.unwrap();
+        driver
+            .switch(cx, state, Switch::Plain(power))
+            .await
+            .unwrap();
         assert_eq!(driver.status(cx, state).await.unwrap(), after, "{power:?}");
         assert_eq!(state.address().unwrap(), address);
     }
@@ -113,7 +117,10 @@ async fn power_and_the_layer_that_survives_it() {
     let count = "grep -lz ^4321 /proc/[0-9]*/cmdline | wc -l";
     assert_eq!(project.out(&machine, count).await, "0");
     let Machine { cx, state, .. } = &mut machine;
-    driver.power(cx, state, Power::Pause).await.unwrap();
+    driver
+        .switch(cx, state, Switch::Plain(Power::Pause))
+        .await
+        .unwrap();
     driver.destroy(cx, state).await.unwrap();
     gone(&project).await;
 }

@@ -25,7 +25,7 @@ async fn run_locally(member: &Monitored<'_, SandboxDriver>, words: &[&str]) -> S
     let Machine {
         driver, cx, state, ..
     } = &member.machine;
-    let prefix = driver.local_prefix(cx, state).await.unwrap();
+    let prefix = driver.routes().local_prefix(cx, state).await.unwrap();
     let output = Command::new(&prefix[0])
         .args(&prefix[1..])
         .args(words)

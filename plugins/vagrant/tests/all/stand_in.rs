@@ -3,7 +3,8 @@
 #![cfg(unix)]
 
 use crate::support::{Machine, Project, StandIn, create_all};
-use banquet_sdk::{Driver, ErrorKind, Power, Status};
+use banquet_sdk::power_control::{PowerControl, Switch};
+use banquet_sdk::{Driver, ErrorKind, Power, SnapshotControl, Status};
 use banquet_vagrant::Vagrant;
 use serde_json::json;
 
@@ -181,7 +182,7 @@ async fn an_instance_is_an_environment_of_its_own() {
         (Power::Reboot, Status::Running),
     ] {
         Vagrant
-            .power(&machine.cx, &mut machine.state, power)
+            .switch(&machine.cx, &mut machine.state, Switch::Plain(power))
             .await
             .unwrap();
         assert_eq!(machine.status().await, status, "{power:?}");
@@ -311,7 +312,7 @@ async fn a_snapshot_stays_in_its_machine() {
     ] {
         assert_eq!(
             Vagrant
-                .snapshot(&db.cx, &mut db.state, &disk, action)
+                .apply(&db.cx, &mut db.state, &disk, action)
                 .await
                 .unwrap(),
             size,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::Links;
 use banquet_sdk::link_control::{Mac, PeerRule};
 use banquet_sdk_tools::links::SharedLimit;
-use banquet_sdk_tools::links::rules::{Rule, derive_rules_with};
+use banquet_sdk_tools::links::rules::{Rule, derive_rules};
 
 /// The faults of one host.
 #[derive(Clone, Default)]
@@ -18,7 +18,7 @@ pub struct Faults {
 
 impl Faults {
     pub fn rules(&self) -> Vec<Rule> {
-        derive_rules_with(&self.links, &self.limits, &self.peer_rules)
+        derive_rules(&self.links, &self.limits, &self.peer_rules)
     }
 }
 

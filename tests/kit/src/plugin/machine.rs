@@ -1,5 +1,6 @@
 //! One instance of a driver under test.
 
+use banquet_sdk::power_control::Switch;
 use banquet_sdk::{
     Connection, Context, Driver, Exec, ExitStatus, Peer, Peers, Power, Result, State, Status,
     Transport,
@@ -65,7 +66,10 @@ impl<'a, D: Driver> Machine<'a, D> {
     }
 
     pub async fn power(&mut self, power: Power) {
-        let result = self.driver.power(&self.cx, &mut self.state, power).await;
+        let driver: &dyn Driver = self.driver;
+        let result = driver
+            .switch(&self.cx, &mut self.state, Switch::Plain(power))
+            .await;
         result.unwrap();
     }
 

@@ -112,7 +112,7 @@ impl Instance {
 
     /// Whether it is a module without a machine, and its transport is not the workstation's.
     pub(crate) fn lacks_machine(&self, driver: &dyn Driver, state: &State) -> bool {
-        driver.as_modules().is_some_and(|it| !it.has_machine(state)) && !self.is_workstation(driver)
+        driver.modules().is_some_and(|it| !it.has_machine(state)) && !self.is_workstation(driver)
     }
 
     /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every

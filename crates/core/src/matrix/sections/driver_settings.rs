@@ -60,7 +60,7 @@ impl<'a> DriverSettings<'a> {
             defaults: driver.conditional_defaults(section, platform, self.is_test_kitchen_project),
             platform_defaults: driver.platform_defaults(section, platform),
             has_multisuites: has_multisuites(self.config),
-            has_outputs: driver.as_modules().is_some(),
+            has_outputs: driver.modules().is_some(),
         };
         let shared = (address, serde_json::json!(adaptation).to_string());
         used.section = if let Some(known) = self.by_defaults.get(&shared) {

@@ -1,7 +1,9 @@
 //! Asks a member's driver, before the run, which faults it can set.
 
-use banquet_sdk::power_control::PowerFeature;
-use banquet_sdk::{Context, Driver, Error, InsideFault, LinkFault, Power, Shell};
+use std::time::Duration;
+
+use banquet_sdk::power_control::Switch;
+use banquet_sdk::{Context, Driver, Error, Feature, InsideFault, LinkFault, Power, Shell};
 
 use crate::matrix::phases::power_word;
 use crate::matrix::{Instance, Kind};
@@ -23,6 +25,13 @@ impl Abilities<'_> {
         plugin_context(self.project, self.member, Kind::Driver, "")
     }
 
+    /// Fails if the settings of the driver rule `feature` out.
+    fn require(&self, feature: Feature<'_>) -> Result<(), Error> {
+        self.driver
+            .lacks(&self.context(), feature)
+            .map_or(Ok(()), Err)
+    }
+
     /// Fails unless the kitchen may run its own scripts on the member.
     pub fn require_linux_machine(&self) -> Result<(), Error> {
         let name = &self.member.name;
@@ -39,22 +48,17 @@ impl Abilities<'_> {
     }
 
     pub fn has_main_process(&self) -> bool {
-        let main = self
-            .driver
-            .as_power_control()
-            .and_then(|it| it.as_main_process());
+        let main = self.driver.main_process();
         main.is_some_and(|it| it.has_main_process(&self.context()))
     }
 
     /// Fails if the settings of the driver rule `fault` out.
     pub fn require_inside(&self, fault: &InsideFault) -> Result<(), Error> {
-        self.driver
-            .lacks_inside(&self.context(), fault)
-            .map_or(Ok(()), Err)
+        self.require(Feature::Inside(fault))
     }
 
     pub fn require_fillable_volumes(&self) -> Result<(), Error> {
-        let Some(services) = self.driver.as_services() else {
+        let Some(services) = self.driver.services() else {
             let message = format!(
                 "driver {} has no volumes that it can make small",
                 self.member.driver.name
@@ -81,50 +85,42 @@ impl Abilities<'_> {
             return Err(Error::unsupported(message)
                 .hint("Set this fault on its Linux peer, or use `partition`."));
         }
-        self.driver
-            .lacks_link(&self.context(), fault)
-            .map_or(Ok(()), Err)
+        self.require(Feature::Link(fault))
     }
 
     pub fn require_peer_rules(&self) -> Result<(), Error> {
-        let Some(control) = self.driver.as_link_control() else {
+        if !self.driver.network().takes_peer_rules() {
             let driver = &self.member.driver.name;
             let message = format!("driver {driver} cannot limit this fault to one link or port");
             return Err(Error::unsupported(message).hint(
                 "Use the driver sandbox, docker, compose or qemu. Others take no `port`, and sides only for `partition`, `drop`, `reset A | B` and `limit A | B`.",
             ));
-        };
-        control.lacks_rules(&self.context()).map_or(Ok(()), Err)
+        }
+        self.require(Feature::PeerRules)
     }
 
     /// The error suggests the first of `alternatives` that the driver has.
     pub fn require_power(&self, power: Power, alternatives: &[Power]) -> Result<(), Error> {
-        let capabilities = self.driver.capabilities();
-        if capabilities.power.contains(&power) {
-            return self
-                .driver
-                .lacks_power(&self.context(), power)
-                .map_or(Ok(()), Err);
+        let actions = self.driver.power_actions();
+        if actions.contains(&power) {
+            return self.require(Feature::Power(Switch::Plain(power)));
         }
         let mut message = format!(
             "driver {} cannot {}",
             self.member.driver.name,
             power_word(power)
         );
-        if capabilities.workstation {
+        if self.driver.capabilities().workstation {
             message += &format!(": {} is the workstation itself", self.member.name);
             return Err(Error::unsupported(message).hint(
                 "Use a driver that makes machines, such as sandbox or docker, or `proxy` with \
                  hosts of its own.",
             ));
         }
-        if let Some(other) = alternatives
-            .iter()
-            .find(|it| capabilities.power.contains(it))
-        {
+        if let Some(other) = alternatives.iter().find(|it| actions.contains(it)) {
             message += &format!("; use {}", power_word(*other));
         }
-        let supported = Vec::from_iter(capabilities.power.into_iter().map(power_word));
+        let supported = Vec::from_iter(actions.into_iter().map(power_word));
         Err(Error::unsupported(message).hint(if supported.is_empty() {
             "It has no power actions; `partition` cuts a member off all the same.".into()
         } else {
@@ -133,33 +129,25 @@ impl Abilities<'_> {
     }
 
     /// `action` continues the sentence "the driver cannot …".
-    pub fn require_power_control(
-        &self,
-        action: &str,
-        feature: Option<PowerFeature>,
-    ) -> Result<(), Error> {
-        let Some(control) = self.driver.as_power_control() else {
+    pub fn require_switch(&self, action: &str, switch: Switch) -> Result<(), Error> {
+        if !self.driver.can_switch(switch) {
             let message = format!("driver {} cannot {action}", self.member.driver.name);
             return Err(Error::unsupported(message)
                 .hint("Use the driver sandbox, docker, compose or qemu."));
-        };
+        }
         self.require_power(Power::Start, &[])?;
-        feature
-            .and_then(|it| control.lacks_feature(&self.context(), it))
-            .map_or(Ok(()), Err)
+        self.require(Feature::Power(switch))
     }
 
-    pub fn require_stop_timeout(&self) -> Result<(), Error> {
-        match self.driver.as_power_control() {
-            Some(control) if control.accepts_stop_timeout() => Ok(()),
-            _ => {
-                let message = format!(
-                    "driver {} takes no `stop_timeout` from a step",
-                    self.member.driver.name
-                );
-                Err(Error::unsupported(message).hint("Set the time limit on the driver."))
-            }
+    pub fn require_stop_timeout(&self, limit: Duration) -> Result<(), Error> {
+        if self.driver.can_switch(Switch::ShutDown(Some(limit))) {
+            return Ok(());
         }
+        let message = format!(
+            "driver {} takes no `stop_timeout` from a step",
+            self.member.driver.name
+        );
+        Err(Error::unsupported(message).hint("Set the time limit on the driver."))
     }
 
     pub fn require_power_to_undo(&self, power: Power) -> Result<(), Error> {

@@ -14,7 +14,7 @@ impl Planner<'_> {
         let installer = |instance: &Instance| {
             self.registry
                 .builtin_driver(&instance.driver.name)?
-                .as_installer()
+                .installer()
         };
         let mut installed: Vec<&Arc<Instance>> = Vec::new();
         for item in &task.items {

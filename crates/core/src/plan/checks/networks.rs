@@ -29,7 +29,7 @@ impl Planner<'_> {
     fn hypervisor_among_other_drivers(&self, members: &[&Instance]) -> Option<Obstacle> {
         let machine = members.iter().find(|it| {
             let driver = self.registry.builtin_driver(&it.driver.name);
-            driver.is_some_and(|driver| driver.as_hypervisor().is_some())
+            driver.is_some_and(|driver| driver.hypervisor().is_some())
         })?;
         let (suite, driver) = (&machine.suite, &machine.driver.name);
         let is_apart = |it: &&&Instance| {

@@ -1,6 +1,6 @@
 //! What keeps a snapshot from being saved or restored.
 
-use banquet_sdk::{Error, Snapshots};
+use banquet_sdk::{Error, Feature};
 
 use crate::matrix::{Instance, Kind, StepNode};
 use crate::plan::context::plugin_context;
@@ -44,7 +44,7 @@ impl Planner<'_> {
 
     fn lacks_snapshots(&self, member: &Instance) -> Option<Error> {
         let driver = self.registry.driver(&member.driver.name).ok()?;
-        if driver.capabilities().snapshots == Snapshots::Unsupported {
+        if driver.snapshots().is_none() {
             return Some(
                 Error::unsupported(format!(
                     "driver {} of {} has no snapshots",
@@ -53,7 +53,8 @@ impl Planner<'_> {
                 .hint("docs/guides/loop.md lists the drivers that have."),
             );
         }
-        driver.lacks_snapshots(&plugin_context(self.project, member, Kind::Driver, ""))
+        let cx = plugin_context(self.project, member, Kind::Driver, "");
+        driver.lacks(&cx, Feature::Snapshots)
     }
 }
 

@@ -131,7 +131,7 @@ fn switch_off_step(
     let name = member.map_or("", |member| &member.driver.name);
     let supported = registry
         .driver(name)
-        .map(|driver| driver.capabilities().power)
+        .map(|driver| driver.power_actions())
         .unwrap_or_default();
     let power = [Power::Kill, Power::Stop]
         .into_iter()

@@ -47,7 +47,7 @@ pub(crate) async fn destroy(
     let cx = removal(job, work, state, scope).await?;
     let mut fading = member.fading(state);
     let together;
-    let removal = if let Some(modules) = driver.as_modules() {
+    let removal = if let Some(modules) = driver.modules() {
         together = gather(member.take_ticket(), &cx).boxed().await;
         modules.destroy_together(&cx, &mut fading, &together)
     } else {
@@ -78,7 +78,7 @@ fn destroy_limit(job: &Job<'_>, driver: &str) -> (Duration, String) {
     let driver = job.registry().builtin_driver(driver);
     match &job.run.kitchen.destroy_limit {
         Some(limit) => (limit.length, format!(" ({})", limit.from)),
-        None if driver.is_some_and(|it| it.as_modules().is_some()) => (MODULE_LIMIT, String::new()),
+        None if driver.is_some_and(|it| it.modules().is_some()) => (MODULE_LIMIT, String::new()),
         None => (limits::DESTROY, String::new()),
     }
 }

@@ -20,13 +20,13 @@ pub(crate) async fn reserve(
     let mut by_driver: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for instance in instances {
         let member = job.members.member(instance)?;
-        if job.driver_of(member)?.as_installer().is_some() {
+        if job.driver_of(member)?.installer().is_some() {
             let members = by_driver.entry(&instance.driver.name).or_default();
             members.push(driver_context(job, member, scope).await?);
         }
     }
     for (name, mut members) in by_driver {
-        if let Some(installer) = job.registry().driver(name)?.as_installer() {
+        if let Some(installer) = job.registry().driver(name)?.installer() {
             let reserved = installer.reserve(&mut members).await;
             reserved.map_err(|error| Failure::driver(error, &members[0].1))?;
         }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use banquet_sdk::power_control::Switch;
 use banquet_sdk::{DiskAction, Power, Snapshots, Status};
 use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::{lookup, private};
@@ -112,9 +113,7 @@ async fn while_paused(
     for member in living {
         let can_pause = job
             .driver_of(member)?
-            .capabilities()
-            .power
-            .contains(&Power::Pause);
+            .can_switch(Switch::Plain(Power::Pause));
         if can_pause && status(job, member, scope).await? == Status::Running {
             running.push(*member);
         }
@@ -237,7 +236,7 @@ pub(crate) async fn restore(
     for (member, saved) in members.iter().zip(saved) {
         let mut state = member.state();
         state.remove(SAVED_ADDRESS);
-        if job.driver_of(member)?.as_services().is_none() {
+        if job.driver_of(member)?.services().is_none() {
             let root = &job.run.kitchen.project.root;
             state.set(made_with::KEY, made_with::digests(&member.instance, root));
         }
@@ -263,7 +262,7 @@ pub(crate) async fn restore(
 fn offer_saved_addresses(job: &Job<'_>, snapshot: &Snapshot) -> Result<(), Failure> {
     for saved in &snapshot.members {
         if let Some(member) = job.members.named(&saved.peer.instance)
-            && job.driver_of(member)?.as_power_control().is_some()
+            && job.driver_of(member)?.can_switch(Switch::StartAtNewAddress)
         {
             let mut state = member.state();
             state.set(SAVED_ADDRESS, saved.peer.address.clone());
@@ -286,7 +285,10 @@ async fn can_keep_shared(
     for member in members {
         let (_, cx) = driver_context(job, member, scope).await?;
         let (driver, disk) = (job.driver_of(member)?, snapshot.disk(&member.instance.name));
-        let asking = async { Ok(driver.is_ready_for_restore(&cx, &disk).await) };
+        let Some(snapshots) = driver.snapshots() else {
+            return Ok(false);
+        };
+        let asking = async { Ok(snapshots.is_ready_for_restore(&cx, &disk).await) };
         // The restore itself reports what is wrong.
         if !scope.limit("the restore", asking).await?.unwrap_or(false) {
             return Ok(false);
@@ -349,12 +351,8 @@ async fn make_room(
     let made = member
         .as_made(&job.run.kitchen.registry)
         .unwrap_or_else(|| member.instance.clone());
-    let holds_disks = job
-        .registry()
-        .driver(&made.driver.name)?
-        .capabilities()
-        .snapshots
-        == Snapshots::InMachine;
+    let holds_disks =
+        job.registry().driver(&made.driver.name)?.snapshot_kind() == Snapshots::InMachine;
     if holds_disks
         && snapshot
             .members

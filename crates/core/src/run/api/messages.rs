@@ -13,11 +13,12 @@ impl Machine<'_> {
     /// `None` if the member is off, shares the network of another, or has a driver without taps.
     pub async fn open_tap(&self) -> Result<Option<Tap>, Failure> {
         let driver = self.driver()?;
-        let Some(control) = driver.as_link_control() else {
-            return Ok(None);
-        };
         let cx = quiet_context(self.job, self.member);
-        match control.start_tap(&cx, &self.member.state()).await? {
+        match driver
+            .network()
+            .start_tap(&cx, &self.member.state())
+            .await?
+        {
             Some(stream) => Ok(Some(Tap::open(stream).await?)),
             None => Ok(None),
         }
@@ -27,14 +28,15 @@ impl Machine<'_> {
     pub async fn list_addresses(&self) -> Vec<IpAddr> {
         let state = self.member.state();
         let driver = self.driver().ok();
-        let Some(control) = driver.as_ref().and_then(|driver| driver.as_link_control()) else {
+        let Some(driver) = driver.filter(|driver| driver.network().takes_peer_rules()) else {
             return state
                 .address()
                 .and_then(parse_address)
                 .into_iter()
                 .collect();
         };
-        match control
+        match driver
+            .network()
             .interfaces(&quiet_context(self.job, self.member), &state)
             .await
         {

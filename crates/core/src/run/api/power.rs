@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Power, Status};
 
 use super::handles::{FaultTarget, Machine};
 use crate::outcome::Failure;
-use crate::run::fault::switch::{self, Switch};
-use crate::run::fault::{power, recreation, restarts, shutdown};
+use crate::run::fault::{power, recreation, restarts, shutdown, switch};
 use crate::run::releases::updates::report_outdated;
 use crate::run::services::health::is_service;
 
-const START: Switch = Switch::Power(Power::Start);
+const START: Switch = Switch::Plain(Power::Start);
 
 #[derive(Clone, Copy)]
 pub(crate) struct ShutdownOptions {
@@ -35,7 +35,7 @@ impl FaultTarget<'_> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
-        if self.machine.driver()?.as_power_control().is_none() {
+        if !self.machine.driver()?.can_switch(Switch::ShutDown(None)) {
             return self.switch(Power::Stop).await;
         }
         let ending = switch::apply(job, member, Switch::ShutDown(options.limit), scope).await?;
@@ -55,8 +55,8 @@ impl FaultTarget<'_> {
             job, member, scope, ..
         } = self.machine;
         let _busy = job.exclude_actions(member).await;
-        if self.machine.driver()?.as_power_control().is_none() {
-            return power::on(job, member, Switch::Power(Power::Reboot), scope).await;
+        if !self.machine.driver()?.can_switch(Switch::ShutDown(None)) {
+            return power::on(job, member, Switch::Plain(Power::Reboot), scope).await;
         }
         self.shut_down(options).await?;
         let switch = if is_service(job, member) {

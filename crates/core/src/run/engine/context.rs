@@ -93,14 +93,14 @@ pub(crate) async fn context(
             keep_apart(job, &mut cx, kind, instance)?;
         }
         let mut own = plan::plugin_context(&kitchen.project, instance, Kind::Driver, &job.run.id);
-        if let Some(modules) = driver.as_modules().filter(|_| kind == Kind::Verifier) {
+        if let Some(modules) = driver.modules().filter(|_| kind == Kind::Verifier) {
             own.transport.clone_from(&cx.transport);
             learn_module_secrets(job, work, &own);
             for (name, value) in modules.test_variables(&own, state) {
                 cx.environment.insert(name, value);
             }
         }
-        cx.local_prefix = match driver.local_prefix(&own, state).await {
+        cx.local_prefix = match driver.routes().local_prefix(&own, state).await {
             Ok(prefix) => prefix,
             // Where the machine is not there yet, nothing leads to it.
             Err(_) if state.str("last_action").is_none() => Vec::new(),

@@ -134,7 +134,7 @@ impl<'a> Job<'a> {
         for instance in all {
             let mut file = project.state_file(&instance.name);
             let driver = run.kitchen.registry.driver(&instance.driver.name);
-            if driver.is_ok_and(|driver| driver.is_volatile()) {
+            if driver.is_ok_and(|driver| driver.capabilities().is_volatile) {
                 file = file.volatile();
             }
             let ours = worked_on.contains(instance.name.as_str());
@@ -342,7 +342,7 @@ impl<'a> Job<'a> {
     /// The driver of `instance`, if it applies modules.
     pub fn modules(&self, instance: &Instance) -> Option<&'a dyn Modules> {
         let driver = self.registry().builtin_driver(&instance.driver.name);
-        driver?.as_modules()
+        driver?.modules()
     }
 
     /// The member that a step names.

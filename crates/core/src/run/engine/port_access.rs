@@ -21,7 +21,8 @@ pub(super) async fn check_port_access(job: &Job<'_>) -> Result<(), Failure> {
     for member in job.members.iter() {
         let (driver, mut cx) = (job.driver_of(member)?, quiet_context(job, member));
         cx.cancel = job.run.stop.soon.clone();
-        let error = match tokio::time::timeout(ANSWER_LIMIT, driver.check_port_access(&cx)).await {
+        let checking = driver.routes().check_port_access(&cx);
+        let error = match tokio::time::timeout(ANSWER_LIMIT, checking).await {
             Ok(Ok(())) => continue,
             Ok(Err(error)) if error.kind == ErrorKind::Unsupported => error,
             _ => break,

@@ -142,17 +142,15 @@ async fn list(
     let driver = job.driver_of(member)?;
     let (state, cx) = driver_context(job, member, scope).await?;
     let failure = |error| Failure::driver(error, &cx);
-    let mut interfaces = match driver.as_link_control() {
-        Some(control) => control.interfaces(&cx, &state).await.map_err(failure)?,
-        None => None,
-    };
+    let network = driver.network();
+    let mut interfaces = network.interfaces(&cx, &state).await.map_err(failure)?;
     // It changes with each fault, which is not a change of addresses.
     if let Some(interfaces) = &mut interfaces {
         interfaces.lacks_filter = false;
     }
     let listed = match interfaces.as_mut().filter(|it| !it.listed.is_empty()) {
         Some(it) => [std::mem::take(&mut it.listed), it.assigned.clone()].concat(),
-        None => driver.addresses(&cx, &state).await.map_err(failure)?,
+        None => network.addresses(&cx, &state).await.map_err(failure)?,
     };
     let mut found = Addresses {
         primary: resolve(&state).await.map_err(failure)?,
@@ -162,7 +160,7 @@ async fn list(
     };
     // A driver that lists loopback has read the kernel's own lists.
     if !found.listed.iter().any(IpAddr::is_loopback) {
-        if let Some(prefix) = driver.network_prefix(&cx, &state).await.map_err(failure)? {
+        if let Some(prefix) = network.command_prefix(&cx, &state).await.map_err(failure)? {
             let listed = addresses::list_behind(&prefix).await;
             found.listed.extend(listed.map_err(failure)?);
         } else if presence == Presence::Paused {

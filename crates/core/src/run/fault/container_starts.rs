@@ -22,10 +22,7 @@ fn find_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<(&'a dyn MainPro
     let driver = job
         .registry()
         .builtin_driver(&member.instance.driver.name)?;
-    Some((
-        driver.as_power_control()?.as_main_process()?,
-        quiet_context(job, member),
-    ))
+    Some((driver.main_process()?, quiet_context(job, member)))
 }
 
 /// Gives `member` every address that it may get, until it is listed again. Returns whether it is a

@@ -1,6 +1,6 @@
 //! Notices that a member has flushed its nftables rules, as a firewall does when it starts.
 
-use banquet_sdk_tools::links::rules::{derive_rules_with, needs_filter};
+use banquet_sdk_tools::links::rules::{derive_rules, needs_filter};
 
 use super::addresses::known_hosts;
 use super::rules::Network;
@@ -56,7 +56,7 @@ pub(super) async fn list_flushed(
             .filters
             .iter()
             .any(|it| matches!(it, banquet_sdk::Filter::Limit(..)));
-        has_limit || needs_filter(&derive_rules_with(&rules.links, &[], &rules.peer_rules))
+        has_limit || needs_filter(&derive_rules(&rules.links, &[], &rules.peer_rules))
     });
     if faults.is_empty()
         || lacks_filter(job, member, scope).await != Some(true)
@@ -71,7 +71,7 @@ pub(super) async fn list_flushed(
 /// `None` if the driver cannot tell.
 async fn lacks_filter(job: &Job<'_>, member: &Member, scope: &Scope) -> Option<bool> {
     let driver = job.driver_of(member).ok()?;
-    let control = driver.as_link_control()?;
     let (state, cx) = driver_context(job, member, scope).await.ok()?;
-    Some(control.interfaces(&cx, &state).await.ok()??.lacks_filter)
+    let interfaces = driver.network().interfaces(&cx, &state).await.ok()??;
+    Some(interfaces.lacks_filter)
 }

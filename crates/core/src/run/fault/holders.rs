@@ -45,8 +45,8 @@ pub(super) async fn inspect_holder(job: &Job<'_>, member: &Member) {
     if has_disturbance(job)
         && member.lives()
         && let Ok(driver) = job.driver_of(member)
-        && let Some(control) = driver.as_link_control()
-        && let Err(error) = control
+        && let Err(error) = driver
+            .network()
             .check_rules(&quiet_context(job, member), &member.state())
             .await
         && error.kind != ErrorKind::Cancelled

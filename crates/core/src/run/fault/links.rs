@@ -261,7 +261,7 @@ pub(super) fn is_cut_off(job: &Job<'_>, member: &Member) -> bool {
 fn has_rules_on(job: &Job<'_>, fault: &LedgerEntry, member: &Member) -> bool {
     let takes_peer_rules = || {
         job.driver_of(member)
-            .is_ok_and(|it| it.as_link_control().is_some())
+            .is_ok_and(|it| it.network().takes_peer_rules())
     };
     fault.link_effect().is_some_and(|effect| {
         fault.concerns(&member.instance.name)
@@ -315,30 +315,25 @@ pub(super) async fn set_links(
         let error = error.while_doing(&member.instance.name);
         Failure::driver(error, &cx)
     };
-    if driver.as_hypervisor().is_none()
+    if driver.hypervisor().is_none()
         && let Some(silenced) = job.ledger.silenced(&member.instance.name)
     {
         let reached = silenced.impact() == Impact::Paused
-            && (driver.network_prefix(&cx, &state).await.map_err(error)?.is_some()
+            && (driver.network().command_prefix(&cx, &state).await.map_err(error)?.is_some()
                 // Podman starts no helper beside a paused container.
-                || matches!(driver.relay(&cx, &state, RelayPlace::Machine).await, Ok(Some(_))));
+                || matches!(driver.routes().relay(&cx, &state, RelayPlace::Machine).await, Ok(Some(_))));
         if !reached {
             member.missed_links.store(true, Ordering::Relaxed);
             // It still serves requests, but its network can end at any moment.
-            if member.is_shutting_down.load(Ordering::Relaxed) && driver.as_link_control().is_some()
+            if member.is_shutting_down.load(Ordering::Relaxed)
+                && driver.network().takes_peer_rules()
             {
-                let _ = links::set_with_rules(
-                    &*driver,
-                    &cx,
-                    &mut state,
-                    &rules.links,
-                    &rules.peer_rules,
-                )
-                .await;
+                let _ =
+                    links::set(&*driver, &cx, &mut state, &rules.links, &rules.peer_rules).await;
             }
             return Ok(());
         }
     }
-    let set = links::set_with_rules(&*driver, &cx, &mut state, &rules.links, &rules.peer_rules);
+    let set = links::set(&*driver, &cx, &mut state, &rules.links, &rules.peer_rules);
     set.await.map_err(error)
 }

@@ -1,13 +1,13 @@
 //! Machines off and on, frozen and thawed.
 
+use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Power, SERVICE_ADDRESSES, State, Status};
 use futures::FutureExt;
 use tokio::time::Instant;
 
 use super::links::{cover_new_addresses, cover_start, relink, relink_all, report_late_rules};
 use super::report::report_healed;
-use super::switch::{self, Switch};
-use super::{recreation, sites};
+use super::{recreation, sites, switch};
 use crate::event::Cause;
 use crate::outcome::Failure;
 use crate::run::actions::gossip::{late_gossip, remind};
@@ -338,7 +338,7 @@ pub(in crate::run) async fn powered(
     power: Power,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    switch::apply(job, member, Switch::Power(power), scope)
+    switch::apply(job, member, Switch::Plain(power), scope)
         .await
         .map(drop)
 }

@@ -48,7 +48,7 @@ impl<'a> Restartable<'a> {
         let driver = job
             .registry()
             .builtin_driver(&member.instance.driver.name)?;
-        let driver = driver.as_power_control()?.as_main_process()?;
+        let driver = driver.main_process()?;
         let cx = if is_service(job, member) {
             quiet_context(job, member)
         } else {

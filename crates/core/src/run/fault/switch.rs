@@ -1,10 +1,9 @@
 //! The calls to a driver that change the power of a machine.
 
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
-use banquet_sdk::power_control::Shutdown;
-use banquet_sdk::{Context, Driver, Error, Power, State};
+use banquet_sdk::Power;
+use banquet_sdk::power_control::{Shutdown, Switch};
 
 use crate::matrix::phases::power_word;
 use crate::outcome::Failure;
@@ -13,70 +12,6 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::services::health::is_service;
-
-#[derive(Clone, Copy)]
-pub(in crate::run) enum Switch {
-    Power(Power),
-    /// With a time limit in place of the driver's.
-    ShutDown(Option<Duration>),
-    SilentKill,
-    StartAtNewAddress,
-    /// The start in the reboot of a service, which runs fewer hooks than a plain one.
-    Restart,
-    Recreate {
-        drops_anonymous_volumes: bool,
-    },
-}
-
-impl Switch {
-    /// The plain action with the same effect on the machine's power.
-    fn power(self) -> Power {
-        match self {
-            Self::Power(power) => power,
-            Self::ShutDown(_) => Power::Stop,
-            Self::SilentKill => Power::Kill,
-            Self::StartAtNewAddress | Self::Restart | Self::Recreate { .. } => Power::Start,
-        }
-    }
-
-    async fn call(
-        self,
-        driver: &dyn Driver,
-        cx: &Context,
-        state: &mut State,
-    ) -> Result<Option<Shutdown>, Error> {
-        match (self, driver.as_power_control()) {
-            (Self::Power(power), _) => driver.power(cx, state, power).await?,
-            (Self::Restart, _) => driver.power(cx, state, Power::Reboot).await?,
-            (_, None) => return Err(Error::unsupported("the driver does not support this fault")),
-            (Self::ShutDown(Some(limit)), Some(control)) => {
-                return control.shut_down_within(cx, state, limit).await;
-            }
-            (Self::ShutDown(None), Some(control)) => return control.shut_down(cx, state).await,
-            (Self::SilentKill, Some(control)) => control.kill_silently(cx, state).await?,
-            (Self::StartAtNewAddress, Some(control)) => {
-                control.start_at_new_address(cx, state).await?;
-                state.checkpoint()?;
-            }
-            (
-                Self::Recreate {
-                    drops_anonymous_volumes,
-                },
-                Some(control),
-            ) => {
-                if drops_anonymous_volumes {
-                    control
-                        .recreate_without_anonymous_volumes(cx, state)
-                        .await?;
-                } else {
-                    control.recreate(cx, state).await?;
-                }
-                state.checkpoint()?;
-            }
-        }
-        Ok(None)
-    }
-}
 
 /// Waits for a shutdown that its step has left, because a machine that is still on cannot be started.
 pub(super) async fn finish_shutdown(job: &Job<'_>, member: &Member, scope: &Scope) {
@@ -102,7 +37,10 @@ pub(in crate::run) async fn apply(
     if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
         job.services.addresses.release(&member.instance.suite);
     }
-    let switched = switch.call(&*driver, &cx, &mut state).await;
+    let mut switched = driver.switch(&cx, &mut state, switch).await;
+    if matches!(switch, Switch::StartAtNewAddress | Switch::Recreate { .. }) {
+        switched = switched.and_then(|ending| state.checkpoint().map(|()| ending));
+    }
     if switched.is_ok() {
         member.is_shutting_down.store(false, Ordering::Relaxed);
     }

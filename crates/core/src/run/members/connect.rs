@@ -33,7 +33,7 @@ pub(crate) async fn connect(
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
     let driver = job.registry().builtin_driver(&work.instance.driver.name);
-    let Some(driver) = driver.filter(|it| it.as_modules().is_some()) else {
+    let Some(driver) = driver.filter(|it| it.modules().is_some()) else {
         return connect_to_machine(job, member, work, state, scope).await;
     };
     let mut state = state.clone();

@@ -195,7 +195,7 @@ impl<'a> Reuse<'a> {
         untouched()?;
         if job.members.living().all(|it| {
             job.driver_of(it)
-                .is_ok_and(|it| it.capabilities().snapshots == Snapshots::Quick)
+                .is_ok_and(|it| it.snapshot_kind() == Snapshots::Quick)
         }) {
             match snapshot::save(job, &format!("reuse:{}", self.point.key()), scope).await {
                 Ok(snapshot) => untouched()

@@ -24,7 +24,7 @@ pub(crate) fn service_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'
     let driver = job
         .registry()
         .builtin_driver(&member.instance.driver.name)?;
-    driver.as_services()
+    driver.services()
 }
 
 pub(crate) fn is_service(job: &Job<'_>, member: &Member) -> bool {

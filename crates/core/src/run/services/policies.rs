@@ -13,7 +13,7 @@ fn find_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a dyn MainProc
         .registry()
         .builtin_driver(&member.instance.driver.name)
         .filter(|_| is_service(job, member))?;
-    driver.as_power_control()?.as_main_process()
+    driver.main_process()
 }
 
 async fn read_launch(job: &Job<'_>, member: &Member) -> Option<Launch> {

@@ -55,7 +55,7 @@ impl DescribeFault for Disk {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        if abilities.driver.as_hypervisor().is_some() {
+        if abilities.driver.hypervisor().is_some() {
             return Ok(());
         }
         let (driver, name) = (&abilities.member.driver.name, &abilities.member.name);
@@ -135,7 +135,7 @@ impl Disk {
         let (driver, state) = (machine.driver().ok()?, machine.member.state());
         let cx = machine.plugin_context(Kind::Driver, &state).await.ok()?;
         driver
-            .as_hypervisor()?
+            .hypervisor()?
             .count_disk_requests(&cx, &state, self.settings)
             .await
             .ok()?
@@ -151,7 +151,7 @@ async fn apply_faults(target: &FaultTarget<'_>) -> Result<(), Failure> {
         .fold(DiskFault::default(), DiskFault::combine);
     let machine = &target.machine;
     let (driver, state) = (machine.driver()?, machine.member.state());
-    let hypervisor = driver.as_hypervisor().ok_or_else(|| {
+    let hypervisor = driver.hypervisor().ok_or_else(|| {
         let driver = &machine.instance().driver.name;
         Failure::new(Cause::Config, format!("driver {driver} has no disk faults"))
     })?;

@@ -1,5 +1,6 @@
 //! `create`: the work of the driver, and the recovery of a machine that has come up broken.
 
+use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Power, State, wording};
 use serde_json::Value;
 
@@ -128,7 +129,7 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
         Cause::Infrastructure
     };
     let expand = |text: &str| machine.lifecycle().expand_install_file(text);
-    let created = match (driver.as_installer(), driver.as_modules()) {
+    let created = match (driver.installer(), driver.modules()) {
         (Some(installer), _) => installer.install(&cx, state, &expand).await,
         (None, Some(modules)) => {
             let together = Box::pin(machine.lifecycle().gather(&cx)).await;
@@ -138,7 +139,7 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
     };
     created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
     // A converge applies the new settings of services and modules.
-    let keeps_settings = !is_service && driver.as_modules().is_none() && !machine.is_workstation();
+    let keeps_settings = !is_service && driver.modules().is_none() && !machine.is_workstation();
     if keeps_settings && !machine.member.lives() {
         let digests = made_with::digests(&machine.member.instance, &cx.root);
         state.set(made_with::KEY, digests);
@@ -159,12 +160,14 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
 
 async fn reboot(machine: &Machine<'_>, state: &mut State, failure: Failure) -> Result<(), Failure> {
     let driver = machine.driver()?;
-    if !driver.capabilities().power.contains(&Power::Reboot) {
+    if !driver.can_switch(Switch::Plain(Power::Reboot)) {
         return Err(failure);
     }
     report_retry(machine, "rebooted", failure).await;
     let cx = machine.plugin_context(Kind::Driver, state).await?;
-    let rebooted = driver.power(&cx, state, Power::Reboot).await;
+    let rebooted = driver
+        .switch(&cx, state, Switch::Plain(Power::Reboot))
+        .await;
     rebooted.map_err(|error| Failure::driver(error, &cx))?;
     create(machine, state).await
 }

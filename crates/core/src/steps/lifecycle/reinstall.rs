@@ -29,7 +29,7 @@ impl Describe for Reinstall {
             return;
         };
         let driver = requirements.registry().builtin_driver(&member.driver.name);
-        if driver.is_none_or(|it| it.as_installer().is_none()) {
+        if driver.is_none_or(|it| it.installer().is_none()) {
             let hint = "Use the driver metal, or the steps `destroy` and `create`.";
             requirements.refuse_file(describe_refusal(step, member), hint);
         }
@@ -51,7 +51,7 @@ impl Execute for Reinstall {
 async fn install(machine: &Machine<'_>, step: &Step) -> Result<(), Failure> {
     let (member, driver) = (machine.member, machine.driver()?);
     let installer = driver
-        .as_installer()
+        .installer()
         .ok_or_else(|| Failure::new(Cause::Config, describe_refusal(step, &member.instance)))?;
     // Whether it succeeds or not, the old system is lost.
     let mut state = member.state();

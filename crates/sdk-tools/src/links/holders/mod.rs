@@ -130,7 +130,7 @@ pub fn kernel_cannot_delay() -> bool {
     false
 }
 
-/// The error of `lacks_link` for a kernel that cannot delay packets.
+/// The error of `Driver::lacks` for a kernel that cannot delay packets.
 pub fn explain_missing_support() -> Error {
     Error::unsupported("the kernel has no netem and no NFQUEUE, so it cannot delay packets")
         .hint(table::MODULES_HINT)

@@ -226,7 +226,7 @@ mod tests {
             interface: 2,
             handle: 0,
         };
-        let rules = derive_rules(&links, &[]);
+        let rules = derive_rules(&links, &[], &[]);
         let sent = hex(&set(&[root], &find_queue(&rules).unwrap()));
         for expected in [
             "0400000000000000000000000000000000000000",

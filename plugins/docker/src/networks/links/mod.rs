@@ -15,7 +15,7 @@ use banquet_sdk::{Context, Error, ErrorKind, LinkFault, Links, Result, State, St
 use banquet_sdk_tools::links::holders::{
     self as packet_holders, apply, explain_missing_support, kernel_cannot_delay, remove_all,
 };
-use banquet_sdk_tools::links::rules::derive_rules_with;
+use banquet_sdk_tools::links::rules::derive_rules;
 use banquet_sdk_tools::links::{kernel, shared_limits};
 use banquet_sdk_tools::monitor::Stack;
 
@@ -77,7 +77,7 @@ pub async fn set(
     settings: &Settings,
     (links, peer_rules): (&Links, &[PeerRule]),
 ) -> Result<bool> {
-    let rules = derive_rules_with(links, &shared_limits(cx, links), peer_rules);
+    let rules = derive_rules(links, &shared_limits(cx, links), peer_rules);
     let launcher = HolderContainers { cx, member };
     if rules.is_empty() && !(member.is_on() && addresses::has_own_network(&member.container)) {
         remove_all(&launcher, state).await?;

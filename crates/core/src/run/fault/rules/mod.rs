@@ -360,7 +360,7 @@ mod tests {
         assert!(rules.links.is_empty() && rules.gaps.is_empty(), "{rules:?}");
     }
 
-    /// A member of a driver with `LinkControl`. Each of `macs` is one byte, six times.
+    /// A member of a driver that takes peer rules. Each of `macs` is one byte, six times.
     fn linked<'a>(name: &'a str, listed: &str, macs: &[u8]) -> Host<'a> {
         let (mut host, mut interfaces) = (host(name, listed), Interfaces::default());
         interfaces.macs = macs.iter().map(|it| [*it; 6]).collect();

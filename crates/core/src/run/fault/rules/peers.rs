@@ -1,4 +1,4 @@
-//! The rules for single peers and ports, which a driver with `LinkControl` takes besides the `Links`.
+//! The rules for single peers and ports, which some drivers take besides the `Links`.
 //!
 //! Most of them act at the receiver, which sees the link that a packet came over. A delay there also
 //! leaves the sender's buffers free, so it costs no throughput.

@@ -37,7 +37,7 @@ impl Dialer<'_> {
             return Ok(Some(Vec::new()));
         }
         let (state, cx) = driver_context(self.job, member, scope).await?;
-        let found = driver.network_prefix(&cx, &state).await;
+        let found = driver.network().command_prefix(&cx, &state).await;
         found.map_err(|error| Failure::driver(error, &cx))
     }
 
@@ -49,7 +49,8 @@ impl Dialer<'_> {
         scope: &Scope,
     ) -> Result<Option<Arc<dyn Relay>>, Failure> {
         let (state, cx) = driver_context(self.job, member, scope).await?;
-        let found = self.job.driver_of(member)?.relay(&cx, &state, place).await;
+        let driver = self.job.driver_of(member)?;
+        let found = driver.routes().relay(&cx, &state, place).await;
         found.map_err(|error| Failure::driver(error, &cx))
     }
 

@@ -105,7 +105,8 @@ impl<'a> Dialer<'a> {
         }
         let state = member.state();
         let cx = context(job, work, Kind::Driver, &state, scope).await?;
-        let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
+        let driver = job.driver_of(member)?;
+        let published = driver.routes().published_ports(&cx, &state).await?;
         if !published.contains(&target.port) && !job.is_workstation(&member.instance) {
             return Ok(unless_ipv6(HostKind::Own));
         }

@@ -31,7 +31,8 @@ pub(super) async fn check_published(
     refuse_unpublished_ports(job, &format!("localhost:{port}"))?;
     for member in job.members.living() {
         let (state, cx) = driver_context(job, member, scope).await?;
-        let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
+        let driver = job.driver_of(member)?;
+        let published = driver.routes().published_ports(&cx, &state).await?;
         if !published.contains(&port) || !matches!(route(job, member, scope).await, Route::Missing)
         {
             continue;

@@ -71,10 +71,10 @@ pub(super) async fn route(job: &Job<'_>, member: &Member, scope: &Scope) -> Rout
 async fn ask_driver(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<Route, Failure> {
     let driver = job.driver_of(member)?;
     let (state, cx) = driver_context(job, member, scope).await?;
-    let has_route = driver.has_route(&cx, &state).await?;
+    let has_route = driver.routes().has_route(&cx, &state).await?;
     Ok(if has_route == Some(false) {
         Route::Missing
-    } else if !driver.local_prefix(&cx, &state).await?.is_empty() {
+    } else if !driver.routes().local_prefix(&cx, &state).await?.is_empty() {
         Route::Prefixed
     } else if has_route == Some(true) || job.is_workstation(&member.instance) {
         Route::Direct

@@ -234,7 +234,7 @@ async fn lease_ports(
     }
     let may_move = |member: &Member| {
         job.driver_of(member)
-            .is_ok_and(|it| it.may_change_address())
+            .is_ok_and(|it| it.capabilities().may_change_address)
     };
     let must_follow = !command.follows_members
         && candidates.iter().any(|(_, member)| may_move(member))

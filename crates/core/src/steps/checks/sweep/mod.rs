@@ -23,6 +23,7 @@ use crate::steps::work::contract::{
 use crate::steps::work::error::WorkError;
 use crate::timeline::Observed;
 use crate::timeline::work::{MessageFault, Sweep};
+use banquet_sdk::Feature;
 use network::{Network, Selection, find_suites};
 use recording::recall_or_record;
 use trials::{Program, Trials};
@@ -184,12 +185,16 @@ impl Describe for SweepStep {
             let Ok(driver) = requirements.registry().driver(name) else {
                 continue;
             };
-            let error = match driver.as_link_control().filter(|control| control.has_taps()) {
-                Some(control) => control.lacks_rules(&requirements.context(member, Kind::Driver)),
-                None => Some(
+            let error = if driver.network().has_taps() {
+                driver.lacks(
+                    &requirements.context(member, Kind::Driver),
+                    Feature::PeerRules,
+                )
+            } else {
+                Some(
                     Error::unsupported(format!("`sweep`: driver {name} cannot see single messages"))
                         .hint("Use the driver sandbox, docker or compose, or name only such members in `servers`."),
-                ),
+                )
             };
             if let Some(error) = error {
                 requirements.refuse(error);

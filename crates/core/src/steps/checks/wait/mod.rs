@@ -135,7 +135,7 @@ impl Describe for Wait {
         if self.condition.is_of_service()
             && let Some((step, member)) = requirements.step.zip(requirements.member)
             && let Ok(driver) = requirements.registry().driver(&member.driver.name)
-            && driver.as_services().is_none()
+            && driver.services().is_none()
         {
             let message = format!("`{}`: {} is not a Compose service", step.text, member.suite);
             let hint = "`healthy`, `ports`, `exit_code`, and `log` without `file`, work only for services.";

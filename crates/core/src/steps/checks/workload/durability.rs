@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{Exec, Shell};
 
 use crate::step::*;
@@ -46,8 +47,8 @@ pub(super) async fn note_kept_writes(cx: StepContext<'_>, began: u64) {
 async fn shares_kernel(cx: StepContext<'_>, instance: &str) -> Option<bool> {
     let machine = cx.cluster().machine_named(instance)?;
     let driver = machine.driver().ok()?;
-    if let Some(control) = driver.as_power_control() {
-        return Some(control.keeps_unsynced_writes());
+    if let Some(keeps) = driver.power().and_then(PowerControl::keeps_unsynced_writes) {
+        return Some(keeps);
     }
     if machine.silenced_by().is_some()
         || !machine.member.lives()

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::power_control::PowerFeature;
+use banquet_sdk::power_control::Switch;
 
 use crate::step::*;
 use crate::steps::faults::step::format_exactly;
@@ -68,19 +68,19 @@ impl PowerOptions {
 
     pub(super) fn require(self, abilities: &Abilities<'_>) -> Result<(), Error> {
         if self.silent {
-            abilities.require_power_control("kill silently", Some(PowerFeature::SilentKill))?;
+            abilities.require_switch("kill silently", Switch::SilentKill)?;
         }
         if self.new_address {
-            abilities.require_power_control(
-                "give a member a new address",
-                Some(PowerFeature::NewAddress),
-            )?;
+            abilities.require_switch("give a member a new address", Switch::StartAtNewAddress)?;
         }
-        if self.stop_timeout.is_some() {
-            abilities.require_stop_timeout()?;
+        if let Some(limit) = self.stop_timeout {
+            abilities.require_stop_timeout(limit)?;
         }
         if self.graceful {
-            abilities.require_power_control("tell whether a shutdown is graceful", None)?;
+            abilities.require_switch(
+                "tell whether a shutdown is graceful",
+                Switch::ShutDown(None),
+            )?;
         }
         Ok(())
     }

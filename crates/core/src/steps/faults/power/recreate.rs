@@ -1,6 +1,6 @@
 //! `recreate`: a new machine with the same volumes.
 
-use banquet_sdk::power_control::PowerFeature;
+use banquet_sdk::power_control::Switch;
 
 use super::options::{GRACEFUL, PowerOptions, STOP_TIMEOUT, is_turned_off};
 use super::stop::Stop;
@@ -42,7 +42,10 @@ impl DescribeFault for Recreate {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        abilities.require_power_control("recreate a member", Some(PowerFeature::Recreate))?;
+        let switch = Switch::Recreate {
+            drops_anonymous_volumes: false,
+        };
+        abilities.require_switch("recreate a member", switch)?;
         self.0.require(abilities)
     }
 

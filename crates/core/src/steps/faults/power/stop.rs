@@ -1,5 +1,7 @@
 //! `stop`.
 
+use banquet_sdk::power_control::Switch;
+
 use banquet_sdk::{Power, Status};
 
 use super::options::{GRACEFUL, NEW_ADDRESS, PowerOptions, STOP_TIMEOUT};
@@ -61,7 +63,7 @@ impl Fault for Stop {
         if target.status().await? == Status::Paused {
             target.switch(Power::Resume).await?;
             // Only a start repairs what an interrupted silent kill has left.
-            if target.machine.driver()?.as_power_control().is_none() {
+            if !target.machine.driver()?.can_switch(Switch::SilentKill) {
                 return Ok(());
             }
         }
