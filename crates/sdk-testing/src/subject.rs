@@ -286,7 +286,7 @@ pub struct Recorder {
 
 impl Recorder {
     /// All checkpoints in order.
-    pub fn checkpoints(&self) -> Vec<Map<String, Value>> {
+    pub(crate) fn checkpoints(&self) -> Vec<Map<String, Value>> {
         locked(&self.checkpoints).clone()
     }
 
@@ -296,13 +296,13 @@ impl Recorder {
     }
 
     /// From now on every checkpoint fails, as on a full disk.
-    pub fn refuse(&self) {
+    pub(crate) fn refuse(&self) {
         self.refuse
             .store(true, std::sync::atomic::Ordering::Relaxed);
     }
 
     /// Notified once checkpoint `number` (from 0) is on disk.
-    pub fn reached(&self, number: usize) -> Arc<Notify> {
+    pub(crate) fn reached(&self, number: usize) -> Arc<Notify> {
         let notify = Arc::new(Notify::new());
         *locked(&self.watch) = Some((number, notify.clone()));
         notify

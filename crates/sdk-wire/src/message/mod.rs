@@ -10,13 +10,16 @@ mod results;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use context::*;
-pub use failure::*;
-pub use handshake::*;
-pub use params::*;
-pub use request::Request;
-pub(crate) use request::{Entry, METHODS, Method, Need};
-pub use results::*;
+pub(crate) use context::*;
+pub(crate) use failure::*;
+pub(crate) use handshake::*;
+pub(crate) use params::*;
+pub(crate) use request::{Entry, METHODS, Method, Need, Request};
+pub(crate) use results::*;
+
+pub use context::Context;
+pub use handshake::{Examples, Initialized, Partner, PluginKind};
+pub use results::OrphansResult;
 
 /// Version of the protocol that this crate speaks. Plugin and kitchen must have the same major.
 pub const PROTOCOL: &str = "1.1";
@@ -24,7 +27,7 @@ pub const PROTOCOL: &str = "1.1";
 /// What a plugin asks the kitchen, in the course of one of the kitchen's requests.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "method", content = "params")]
-pub enum PluginRequest {
+pub(crate) enum PluginRequest {
     /// Answered when the state is on disk.
     #[serde(rename = "state/checkpoint")]
     Checkpoint(Ours<StateParams>),
@@ -65,7 +68,7 @@ impl PluginRequest {
 /// What wants no answer. Both sides ignore those that they do not know.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "method", content = "params")]
-pub enum Notification {
+pub(crate) enum Notification {
     /// Either way: a line of output of a request.
     #[serde(rename = "output")]
     Output(OutputParams),

@@ -7,7 +7,7 @@ use super::number::{Decimal, too_large};
 
 /// 250 years. Longer durations, which people write for "no limit", count as this one, so that it is
 /// safe to add any of them to a point in time.
-pub const LONGEST_DURATION: Duration = Duration::from_secs(250 * 365 * 24 * 3600);
+pub(super) const LONGEST_DURATION: Duration = Duration::from_secs(250 * 365 * 24 * 3600);
 
 /// Durations of more seconds than this are refused as mistakes.
 const MAX_SECONDS: u128 = 1_000_000_000_000;
@@ -16,7 +16,7 @@ const MAX_SECONDS: u128 = 1_000_000_000_000;
 const SECOND: u64 = 1_000_000_000;
 
 /// Numbers with units, the largest first: `500ms`, `5 s`, `2min`, `1.5 Hours`, `1h 30min`, `PT30S`.
-/// A number without a unit counts seconds. The result is at most [`LONGEST_DURATION`].
+/// A number without a unit counts seconds. The result is at most 250 years.
 pub fn parse_duration(text: &str) -> Result<Duration, ParseError> {
     let expected = "a duration such as `500ms`, `30s`, `2m`";
     let nanos = nanoseconds(text.trim()).and_then(|nanos| {

@@ -10,7 +10,7 @@ mod size;
 #[cfg(test)]
 mod tests;
 
-pub use duration::{LONGEST_DURATION, parse_duration};
+pub use duration::parse_duration;
 pub use error::ParseError;
 pub use number::{parse_boolean, parse_integer, parse_number, parse_percentage, parse_port};
 pub use signal::parse_signal;

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
+use super::duration::LONGEST_DURATION;
 use super::*;
 
 fn reason<T: std::fmt::Debug>(result: Result<T, ParseError>) -> String {
