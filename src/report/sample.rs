@@ -28,10 +28,8 @@ pub fn place(subject: &str, instance: &str, step: &[usize]) -> Place {
 
 pub fn failure(cause: Cause, message: &str) -> Failure {
     Failure {
-        cause,
-        message: message.into(),
         hints: vec!["Look at the service's log.".into()],
-        verdict: false,
+        ..Failure::new(cause, message)
     }
 }
 

@@ -184,7 +184,7 @@ fn failed_wait_says_that_start_has_not_run() {
 }
 
 #[test]
-fn reason_of_an_expected_failure_may_have_the_words_of_any_release() {
+fn reason_of_an_expected_failure_is_compared_with_the_message_of_a_heartbeat() {
     let assert_exit_code = |fault: &str, reason: &str, code| {
         let mut sim = Simulation::default();
         let heartbeat = "{tcp: 'a:80', count: 3, timeout: 1s, max_latency: 200ms, from: b}";
@@ -192,11 +192,10 @@ fn reason_of_an_expected_failure_may_have_the_words_of_any_release() {
         sim.steps(&[fault, &step]).kitchen("test").exits(code);
     };
     assert_exit_code("kill a", "contains: 'were lost, but the limit is 0'", 0);
-    assert_exit_code("kill a", "contains: 'were lost, 0 may be; longest'", 0);
-    assert_exit_code("kill a", "contains: 'were lost, 1 may be'", 10);
+    assert_exit_code("kill a", "contains: 'were lost, but the limit is 1'", 10);
     assert_exit_code(
         "{step: delay a, by: 300ms}",
-        "matches: 'than .*ms, 200ms may be'",
+        "matches: 'than .*ms .*, but the limit is 200ms'",
         0,
     );
 }

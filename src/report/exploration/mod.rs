@@ -24,13 +24,8 @@ pub(super) fn read(replay: &Replay) -> io::Result<Option<Exploration>> {
         .as_mut()
         .filter(|_| replay.verdict.result == Ended::Unfinished)
     {
-        let message = "the exploration is unfinished: it was killed, or it goes on".into();
-        results.error = Some(Failure {
-            cause: Cause::Interrupted,
-            message,
-            hints: Vec::new(),
-            verdict: false,
-        });
+        let message = "the exploration is unfinished: it was killed, or it goes on";
+        results.error = Some(Failure::new(Cause::Interrupted, message));
     }
     Ok(results)
 }

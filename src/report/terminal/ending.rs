@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use banquet_core::matrix::WeakPass;
+use banquet_core::run::Failure;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
@@ -87,15 +88,12 @@ fn texts(lines: Vec<Line>) -> Vec<String> {
 
 fn is_refused_by_gate(verdict: &Verdict) -> bool {
     let mut failures = verdict.subjects.iter().filter_map(|it| it.failure.as_ref());
-    failures.any(verdict::rules::is_gate_refusal)
+    failures.any(Failure::is_gate_refusal)
 }
 
 fn find_failing_warning(verdict: &Verdict) -> Option<&WeakPass> {
     let mut warnings = verdict.subjects.iter().flat_map(|subject| {
-        let is_cause = subject
-            .failure
-            .as_ref()
-            .is_some_and(verdict::rules::is_weak_pass);
+        let is_cause = subject.failure.as_ref().is_some_and(Failure::is_weak_pass);
         subject.warnings.iter().filter(move |_| is_cause)
     });
     warnings.find(|warning| warning.fails)

@@ -2,11 +2,11 @@
 //! log files and reports are made from it.
 
 mod decision;
+mod failure;
 mod place;
 pub(crate) mod seconds;
 #[cfg(test)]
 mod tests;
-pub(crate) mod wording;
 
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::matrix::{ActionKind, WeakPass};
 pub use decision::Decision;
+pub use failure::{Cause, Failure, FailureKind};
 
 /// The case that stands for tests that were not there, so that reports count a skipped test and
 /// never a passed one.
@@ -73,59 +74,6 @@ pub enum Outcome {
     Failed(Failure),
     /// It was not done, for this reason.
     Skipped(String),
-}
-
-/// Why something failed.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Failure {
-    /// Which of the causes; decides the exit code.
-    pub cause: Cause,
-    /// One sentence: what was being done, to whom, what the tool said.
-    pub message: String,
-    /// What to do next.
-    #[serde(default)]
-    pub hints: Vec<String>,
-    /// It is the answer that the step asks for, and the answer is no: a test failed, a command ended
-    /// otherwise than expected, a condition did not hold. Only this is what `expect_failure` expects.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub verdict: bool,
-}
-
-/// The causes of a failure. Each has its own exit code.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum Cause {
-    /// A verifier said no, or an `exec`, `run` or `wait` step did not get what it asked for.
-    Verify,
-    /// A provisioner failed.
-    Converge,
-    /// A machine, an engine, a network failed.
-    Infrastructure,
-    /// A time limit passed.
-    Timeout,
-    /// The configuration is wrong.
-    Config,
-    /// The run was interrupted.
-    Interrupted,
-    /// A fault of the program itself.
-    Internal,
-}
-
-impl Cause {
-    /// The word for it, as it is written in records.
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Verify => "verify",
-            Self::Converge => "converge",
-            Self::Infrastructure => "infrastructure",
-            Self::Timeout => "timeout",
-            Self::Config => "config",
-            Self::Interrupted => "interrupted",
-            Self::Internal => "internal",
-        }
-    }
 }
 
 /// One question of a heartbeat. Times are microseconds here, and seconds and moments in records.

@@ -15,7 +15,6 @@ use super::rules::list_crashed;
 use super::shared::Shared;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
-use crate::outcome::is_quoted_in;
 use crate::timeline::Observed;
 
 /// The check must pass so often, and for so long.
@@ -376,7 +375,7 @@ fn advise_on_first_check(writer: &Writer<'_>) -> String {
 
 /// The `output` has the lines of the user's commands before those of the services.
 fn explain_setup(seen: &Observation, mut failure: Failure, mut output: Vec<String>) -> Failure {
-    output.retain(|line| !failure.hints.contains(line) && !is_quoted_in(&failure.message, line));
+    output.retain(|line| !failure.hints.contains(line) && !failure.quotes(line));
     if !output.is_empty() {
         failure.hints = [vec!["Last output:".into()], output, failure.hints].concat();
     }

@@ -12,7 +12,6 @@ mod copies;
 mod coverage;
 mod experiments;
 mod explorer;
-mod failure;
 mod findings;
 mod hash;
 mod lab;

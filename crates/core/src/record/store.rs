@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use super::collected::{ORIGINALS, UNRECORDED};
 use super::parts;
 use super::provenance::Provenance;
-use super::reader::{check_format, files, first, is_legacy};
+use super::reader::{check_format, files, first};
 use super::{EVENTS, Header, VERDICT, Writer};
 use crate::state::{Error, Format};
 
@@ -200,10 +200,6 @@ impl Entry {
             let is_packed = file.extension().is_some_and(|end| end == "gz");
             !is_packed && std::fs::metadata(file).is_ok_and(|it| it.len() > SMALL)
         });
-        // Release 20f5c1f cannot read compressed records.
-        if large.is_empty() || is_legacy(&self.events()) {
-            return;
-        }
         for file in large {
             let _ = parts::compress(&file);
         }

@@ -34,9 +34,6 @@ pub fn count_of(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// A part of the message of a step that failed, but not as `expect_failure` says.
-pub const OTHER_REASON: &str = crate::event::wording::OTHER_REASON;
-
 pub const AS_EXPECTED: &str = "failed as expected";
 
 /// The target of the traces that say why the verdict decides as it does.

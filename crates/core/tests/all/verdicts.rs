@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use banquet_core::plan::{self, Command};
 use banquet_core::run::{self, Cause, EventKind, Outcome, RunHandle};
-use banquet_core::verdict::rules::is_weak_pass;
 use banquet_sdk::monitor::Ending;
 use banquet_test_kit::needs;
 use proptest::prelude::*;
@@ -305,12 +304,12 @@ impl Case {
             Outcome::Passed if !has_warning => Verdict::Green,
             Outcome::Passed if !self.gate && !has_failing => Verdict::Weak,
             Outcome::Failed(failure)
-                if is_weak_pass(failure) && (self.gate || has_failing) && has_warning =>
+                if failure.is_weak_pass() && (self.gate || has_failing) && has_warning =>
             {
                 Verdict::Weak
             }
             Outcome::Failed(failure)
-                if failure.cause == Cause::Verify && !is_weak_pass(failure) =>
+                if failure.cause == Cause::Verify && !failure.is_weak_pass() =>
             {
                 Verdict::Red
             }

@@ -13,7 +13,6 @@ use banquet_core::plan::{Command, Mutation, Plan, Task};
 use banquet_core::run::{
     Cause, CheckCoverage, Control, MutatedRun, Options, Outcome, RunHandle, Stop,
 };
-use banquet_core::verdict::rules::is_weak_pass;
 use banquet_core::verdict::text::count_of;
 
 use self::results::{Finding, Report, Warning, describe_change};
@@ -203,12 +202,12 @@ impl Runner<'_> {
             Err(reason) => (Finding::Skipped, reason.to_string(), None),
             Ok(changed) => match self.run(changed.with_name_suffix(suffix), run).await {
                 Outcome::Failed(failure)
-                    if !is_weak_pass(&failure)
+                    if !failure.is_weak_pass()
                         && matches!(failure.cause, Cause::Verify | Cause::Converge) =>
                 {
                     (Finding::Noticed, failure.message, None)
                 }
-                Outcome::Failed(failure) if !is_weak_pass(&failure) => {
+                Outcome::Failed(failure) if !failure.is_weak_pass() => {
                     (Finding::Undecided, failure.message, Some(failure.cause))
                 }
                 Outcome::Skipped(reason) => (Finding::Undecided, reason, Some(Cause::Interrupted)),

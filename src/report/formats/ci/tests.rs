@@ -108,10 +108,8 @@ fn hostile() -> impl Strategy<Value = String> {
 /// A run in which everything that a machine or a tool may say is `text`.
 fn says(text: &str) -> SampleRun {
     let failure = || Failure {
-        cause: Cause::Verify,
-        message: text.into(),
         hints: vec![text.into()],
-        verdict: false,
+        ..Failure::new(Cause::Verify, text)
     };
     let at = || place("web", "web", &[]);
     let mut sample = SampleRun::new(&["web"]);

@@ -312,12 +312,7 @@ impl Merge {
 }
 
 fn missing_failure(reason: &str) -> Failure {
-    Failure {
-        cause: Cause::Infrastructure,
-        message: reason.into(),
-        hints: Vec::new(),
-        verdict: false,
-    }
+    Failure::new(Cause::Infrastructure, reason)
 }
 
 /// The start of a subject that no record has.

@@ -1,6 +1,6 @@
 //! Decides whether a later run can take the place of a failed one.
 
-use banquet_core::verdict::rules::is_gate_refusal;
+use banquet_core::run::Failure;
 use banquet_core::verdict::{Ended, Part, Subject, Verdict};
 
 use super::search::Candidate;
@@ -60,7 +60,10 @@ fn replaces(next: &Candidate, result: &Verdict, run: &Candidate, failed: &Subjec
     };
     if before.gate
         && !now.gate
-        && failed.failure.as_ref().is_some_and(is_gate_refusal)
+        && failed
+            .failure
+            .as_ref()
+            .is_some_and(Failure::is_gate_refusal)
         && !again.warnings.is_empty()
     {
         return false;

@@ -1,9 +1,11 @@
-//! Translates the records of release 20f5c1f into today's events, for the reader.
+//! Reads what earlier releases recorded. `failure` completes their failures, and the rest translates
+//! the records of release 20f5c1f into today's events.
 //!
 //! Their header has format 1 too, so they are recognised by their first event. Their times are
 //! `{secs, nanos}` or microseconds, and their first events lack the suites, platforms and plan that
 //! reports need. An [`Outline`] of each subject gathers those from the later events, in a first pass.
 
+mod failure;
 mod outline;
 #[cfg(test)]
 mod tests;

@@ -20,7 +20,6 @@ use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::mistake::is_mistake;
 use crate::run::observers::observe::observe_check;
-use crate::verdict::text::OTHER_REASON;
 
 pub(super) struct Attempt<'a> {
     pub job: &'a Job<'a>,
@@ -163,8 +162,12 @@ impl Attempt<'_> {
             {
                 None => Ok(()),
                 Some(mismatch) => {
-                    let message = format!("{} {OTHER_REASON}: {mismatch}", self.title);
+                    let message = format!(
+                        "{} failed for another reason than expected: {mismatch}",
+                        self.title
+                    );
                     Err(Failure::new(Cause::Verify, message)
+                        .with_kind(FailureKind::OtherReason)
                         .hint(format!("The failure was: {}", failure.message)))
                 }
             },

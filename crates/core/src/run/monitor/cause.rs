@@ -14,7 +14,7 @@ use super::state::{Depth, READ_LIMIT};
 use super::traffic::Refusal;
 use super::units::read_units;
 use crate::event::EventKind;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::Failure;
 use crate::plan::DestroyPolicy;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::infrastructure::check_infrastructure;
@@ -67,7 +67,7 @@ pub(crate) async fn explain(
         return failure;
     }
     // A gate fails at no particular moment.
-    let is_weak_pass = failure.kind == FailureKind::WeakPass;
+    let is_weak_pass = failure.is_weak_pass();
     let failed_at = (!is_weak_pass).then(|| job.clock.now());
     // An engine that restarts ends all containers, and says so by itself.
     if check_infrastructure(job, None).await.is_err() {

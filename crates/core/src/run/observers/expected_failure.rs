@@ -4,7 +4,6 @@ use std::sync::{Arc, Mutex};
 
 use banquet_sdk_tools::Secrets;
 
-use super::former_wording::restore_former_wording;
 use super::probe::pattern;
 use crate::event::Cause;
 use crate::matrix::FailureReason;
@@ -70,13 +69,10 @@ impl Captured {
                 None => format!("it has no exit code to compare with {wanted}"),
             }));
         }
-        let holds = |test: &dyn Fn(&str) -> bool| {
-            test(&output.text) || test(&restore_former_wording(&output.text))
-        };
         if let Some(wanted) = reason
             .contains
             .as_ref()
-            .filter(|wanted| !holds(&|text| text.contains(*wanted)))
+            .filter(|wanted| !output.text.contains(*wanted))
         {
             return Ok(Some(format!("its output does not contain {wanted:?}")));
         }
@@ -85,8 +81,10 @@ impl Captured {
         };
         let regex = pattern(wanted)
             .map_err(|error| Failure::new(Cause::Config, format!("{wanted:?}: {error}")))?;
-        Ok((!holds(&|text| regex.is_match(text)))
-            .then(|| format!("its output does not match {wanted:?}")))
+        Ok(
+            (!regex.is_match(&output.text))
+                .then(|| format!("its output does not match {wanted:?}")),
+        )
     }
 }
 

@@ -2,7 +2,6 @@
 
 pub(crate) mod clock;
 pub(crate) mod expected_failure;
-mod former_wording;
 pub(crate) mod idle_systemd;
 pub(crate) mod line_watcher;
 pub(crate) mod log_marking;

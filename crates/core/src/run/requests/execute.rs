@@ -242,8 +242,7 @@ impl<'a> Requester<'a> {
         event::Failure {
             message: self.mask(&failure.message),
             hints: failure.hints.iter().map(|hint| self.mask(hint)).collect(),
-            cause: failure.cause,
-            verdict: failure.verdict,
+            ..*failure
         }
     }
 }

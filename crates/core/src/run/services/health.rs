@@ -9,7 +9,7 @@ use banquet_sdk_tools::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::event::Cause;
-use crate::outcome::{Failure, is_quoted_in};
+use crate::outcome::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
@@ -148,7 +148,7 @@ pub(crate) async fn explain_failure(
         Err(exit) => exit.hint(format!("The step failed with: {}", failure.message)),
         Ok(()) => {
             let mut lines = job.services.last_output(suite);
-            lines.retain(|line| !is_quoted_in(&failure.message, line));
+            lines.retain(|line| !failure.quotes(line));
             // A step inside of this one may have added it.
             if lines.is_empty() || failure.hints.iter().any(|it| it == OUTPUT_HEADING) {
                 return failure;

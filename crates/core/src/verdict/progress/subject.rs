@@ -4,13 +4,12 @@ use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 use std::time::Duration;
 
-use crate::event::{EventKind, Failure, Outcome, Place, Planned};
+use crate::event::{EventKind, Failure, FailureKind, Outcome, Place, Planned};
 use banquet_sdk::TestCase;
 use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
-use crate::event::wording::is_for_other_reason;
 use crate::matrix::WeakPass;
 use crate::verdict::approval::{self, Approval};
 use crate::verdict::text::doing;
@@ -352,6 +351,10 @@ impl Subject {
     /// may have more hints.
     fn fail_step(&mut self, place: &Place, title: &str, failure: &Failure) {
         let expects_failure = self.expecting_step(&place.step) == Some(&place.step);
+        let is_unexpected = matches!(
+            failure.kind,
+            FailureKind::OtherReason | FailureKind::Stalled
+        );
         let mut known = self.failures.iter_mut();
         match known.find(|failed| failed.place.step.starts_with(&place.step)) {
             None => self.fail(place, title, failure),
@@ -359,8 +362,8 @@ impl Subject {
                 known.failure.hints.clone_from(&failure.hints);
                 known.failure.cause = failure.cause;
             }
-            // The failure in it was expected, but not for this reason.
-            Some(_) if expects_failure && is_for_other_reason(failure) => {
+            // The failure in it was expected, but not for this reason, or a stall has made it meaningless.
+            Some(_) if expects_failure && is_unexpected => {
                 self.failures
                     .retain(|failed| !failed.place.step.starts_with(&place.step));
                 self.fail(place, title, failure);

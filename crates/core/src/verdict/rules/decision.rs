@@ -8,7 +8,6 @@ use super::{
     stalls,
 };
 use crate::event::Cause;
-use crate::event::wording::{FAILING_WARNING, GATE_REFUSAL};
 use crate::matrix::{WarningCode, WeakPass};
 use crate::outcome::{Failure, FailureKind};
 use crate::plan::and_more;
@@ -104,9 +103,10 @@ fn is_certain_in_plan(plan: &Outline, warning: &WeakPass) -> bool {
 
 fn refuse_pass(decisive: &[&WeakPass], gate: bool) -> Option<Failure> {
     let first = decisive.iter().find(|warning| warning.fails || !gate);
-    let (message, hint) = match first {
+    let (kind, message, hint) = match first {
         Some(first) => (
-            format!("{FAILING_WARNING} {}{}", first.message, and_more(decisive.len() - 1)),
+            FailureKind::Warning,
+            format!("all steps passed, but {}{}", first.message, and_more(decisive.len() - 1)),
             format!(
                 "If that is as you want it, write `accept_warnings: [{}]` on the step or the multisuite.",
                 first.code
@@ -114,13 +114,14 @@ fn refuse_pass(decisive: &[&WeakPass], gate: bool) -> Option<Failure> {
         ),
         None if decisive.is_empty() => return None,
         None => (
-            format!("{GATE_REFUSAL} {}", count_of(decisive.len(), "warning")),
+            FailureKind::Gate,
+            format!("a gate allows no weak or flaky pass, and this one has {}", count_of(decisive.len(), "warning")),
             "Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.".into(),
         ),
     };
     Some(
         Failure::new(Cause::Verify, message)
-            .with_kind(FailureKind::WeakPass)
+            .with_kind(kind)
             .hint(hint),
     )
 }

@@ -30,6 +30,5 @@ pub(crate) mod workload;
 
 pub(crate) use decision::decide;
 
-pub use crate::event::wording::{is_gate_refusal, is_weak_pass};
 pub use crate::timeline::checks::{Fact, FailureOutput, Timing, Viewpoint};
 pub use crate::timeline::traffic::FaultClass;

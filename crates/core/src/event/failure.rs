@@ -1,47 +1,93 @@
 //! A failure, and how errors of plugins, of the state and of names become one.
 
 use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-use crate::event::{self, Cause};
 use crate::matrix::{Kind, Step};
 
-/// An [`event::Failure`] with the facts for which that has no field.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Failure {
+/// Why something failed.
+// `record::legacy` implements `Deserialize`, because earlier releases stored no `kind`.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct Failure {
+    /// Which of the causes; decides the exit code.
     pub cause: Cause,
+    /// Records of earlier releases lack it.
+    #[serde(default)]
     pub kind: FailureKind,
+    /// One sentence: what was being done, to whom, what the tool said.
     pub message: String,
+    /// What to do next.
+    #[serde(default)]
     pub hints: Vec<String>,
-    /// Whether it is the answer that the step asks for. Only this satisfies `expect_failure`.
+    /// It is the answer that the step asks for, and the answer is no: a test failed, a command ended
+    /// otherwise than expected, a condition did not hold. Only this is what `expect_failure` expects.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub verdict: bool,
-    /// Set if the failure is that of a command.
+    /// The exit code of the command that failed, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<i32>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FailureKind {
-    Ordinary,
-    /// All steps have passed, and a warning has failed the task.
-    WeakPass,
-    /// A stall of the kitchen can explain it.
-    Stalled,
-    /// A step has found that it cannot set its fault on this member.
-    Refusal,
+/// The causes of a failure. Each has its own exit code.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    /// A verifier said no, or an `exec`, `run` or `wait` step did not get what it asked for.
+    Verify,
+    /// A provisioner failed.
+    Converge,
+    /// A machine, an engine, a network failed.
+    Infrastructure,
+    /// A time limit passed.
+    Timeout,
+    /// The configuration is wrong.
+    Config,
+    /// The run was interrupted.
+    Interrupted,
+    /// A fault of the program itself.
+    Internal,
 }
 
-impl From<Failure> for event::Failure {
-    fn from(failure: Failure) -> Self {
-        Self {
-            cause: failure.cause,
-            message: failure.message,
-            hints: failure.hints,
-            verdict: failure.verdict,
+impl Cause {
+    /// The word for it, as it is written in records.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Verify => "verify",
+            Self::Converge => "converge",
+            Self::Infrastructure => "infrastructure",
+            Self::Timeout => "timeout",
+            Self::Config => "config",
+            Self::Interrupted => "interrupted",
+            Self::Internal => "internal",
         }
     }
 }
 
+/// Marks the failures that the engine and the reports treat specially.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FailureKind {
+    /// None of the others.
+    #[default]
+    Ordinary,
+    /// All steps passed, but there is a warning that fails every run.
+    Warning,
+    /// All steps passed, but there is a warning that fails only a gate.
+    Gate,
+    /// A step failed, but not for the reason that its `expect_failure` states.
+    OtherReason,
+    /// The kitchen itself stood still, which can explain the failure.
+    Stalled,
+    /// A fault cannot be set on this member.
+    Refusal,
+}
+
 impl Failure {
-    pub(crate) fn new(cause: Cause, message: impl Into<String>) -> Self {
+    /// A failure of the ordinary kind, without hints.
+    pub fn new(cause: Cause, message: impl Into<String>) -> Self {
         Self {
             cause,
             message: wording::without_os_codes(&message.into()).into_owned(),
@@ -135,6 +181,22 @@ impl Failure {
         self
     }
 
+    /// Whether all steps passed, and a warning failed the task.
+    pub fn is_weak_pass(&self) -> bool {
+        matches!(self.kind, FailureKind::Warning | FailureKind::Gate)
+    }
+
+    /// Whether the task would have passed without a gate.
+    pub fn is_gate_refusal(&self) -> bool {
+        self.kind == FailureKind::Gate
+    }
+
+    /// Whether the message already has the text of `line`, which has the form `member | text`.
+    pub(crate) fn quotes(&self, line: &str) -> bool {
+        let text = line.split_once(" | ").map_or(line, |(_, text)| text);
+        self.message.lines().any(|own| own.trim() == text.trim())
+    }
+
     /// Whether another attempt may do better, and `allow_failure` lets it pass.
     pub(crate) fn may_pass(&self) -> bool {
         self.kind == FailureKind::Refusal
@@ -204,24 +266,6 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-/// The released conversions to the failure of an event.
-macro_rules! released_conversions {
-    ($($error:ty),*) => {
-        $(impl From<$error> for event::Failure {
-            fn from(error: $error) -> Self {
-                Failure::from(error).into()
-            }
-        })*
-    };
-}
-
-released_conversions!(
-    crate::state::Error,
-    crate::registry::Unknown,
-    Error,
-    std::io::Error
-);
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -235,5 +279,12 @@ mod tests {
             hints(Residue::Resources(vec!["machine i-1".into()])),
             ["Until the instance is destroyed, this may remain: machine i-1."]
         );
+    }
+
+    #[test]
+    fn only_a_whole_line_of_the_message_counts_as_quoted() {
+        let failure = Failure::new(Cause::Verify, "migrate has exited:\n  KeyError: 'price'");
+        assert!(failure.quotes("migrate | KeyError: 'price'"));
+        assert!(!failure.quotes("migrate | KeyError"));
     }
 }
