@@ -107,6 +107,7 @@ impl From<ErrorObject> for Error {
             exit_code: data.exit_code,
             lost: data.lost,
             missing: data.missing,
+            is_consequence: false,
         }
     }
 }

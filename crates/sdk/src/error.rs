@@ -64,6 +64,8 @@ pub struct Error {
     pub missing: bool,
     /// Whether a converge changed something before it failed. `idempotent` then fails without a retry.
     pub has_changes: bool,
+    /// Whether it only follows from the error of another member, which has the details.
+    pub is_consequence: bool,
 }
 
 impl Error {
@@ -79,6 +81,7 @@ impl Error {
             lost: false,
             missing: false,
             has_changes: false,
+            is_consequence: false,
         }
     }
 

@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
+use banquet_core::event::FailureKind;
 use banquet_core::run::{Event, EventKind, Outcome, Place};
 use banquet_core::verdict::progress::Progress;
-use banquet_sdk_tools::compose::NOT_STARTED;
 
 use crate::report::lines::line::Line;
 
@@ -64,7 +64,7 @@ impl ComposeScreen {
                     self.creating.remove(place),
                 );
                 if let Outcome::Failed(failure) = outcome {
-                    return was_creating && failure.message.contains(NOT_STARTED);
+                    return was_creating && failure.kind == FailureKind::Consequence;
                 }
                 if was_creating {
                     self.existing.extend(place.instance.clone());

@@ -83,6 +83,8 @@ pub enum FailureKind {
     Stalled,
     /// A fault cannot be set on this member.
     Refusal,
+    /// It only follows from the failure of another member, which has the details.
+    Consequence,
 }
 
 impl Failure {
@@ -144,7 +146,11 @@ impl Failure {
             .map(|left| format!("Until the instance is destroyed, this may remain: {left}."));
         Self {
             cause,
-            kind: FailureKind::Ordinary,
+            kind: if error.is_consequence {
+                FailureKind::Consequence
+            } else {
+                FailureKind::Ordinary
+            },
             exit_code: error.exit_code,
             message: error.message,
             hints: error.hints.into_iter().chain(left).collect(),
@@ -279,6 +285,15 @@ mod tests {
             hints(Residue::Resources(vec!["machine i-1".into()])),
             ["Until the instance is destroyed, this may remain: machine i-1."]
         );
+    }
+
+    #[test]
+    fn consequence_of_another_members_error_has_its_kind() {
+        let error = Error {
+            is_consequence: true,
+            ..Error::machine("the cluster did not start")
+        };
+        assert_eq!(Failure::from(error).kind, FailureKind::Consequence);
     }
 
     #[test]

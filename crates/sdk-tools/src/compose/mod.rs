@@ -30,6 +30,3 @@ pub use storage::{Storage, is_plain_volume};
 
 /// The name of the key in `kitchen.yml`, of the driver and of the provisioner.
 pub const NAME: &str = "compose";
-
-/// Begins the error of a member that was not created because of another one, whose error has the details.
-pub const NOT_STARTED: &str = "the cluster did not start: ";

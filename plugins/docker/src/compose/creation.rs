@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, Health, Result};
-use banquet_sdk_tools::compose::{Lifetime, NOT_STARTED};
+use banquet_sdk_tools::compose::Lifetime;
 use banquet_sdk_tools::tasks::join_all;
 use serde_json::Value;
 use tokio::time::Instant;
@@ -113,7 +113,10 @@ async fn create_pending(
 fn shorten(error: &Error) -> Error {
     let first_line = error.message.lines().next().unwrap_or_default();
     let reason = first_line.split("; ").next().unwrap_or_default();
-    Error::new(error.kind, format!("{NOT_STARTED}{reason}"))
+    Error {
+        is_consequence: true,
+        ..Error::new(error.kind, format!("the cluster did not start: {reason}"))
+    }
 }
 
 /// Builds and starts `subjects`, and waits until they are ready. `options` are those of `compose up`.
