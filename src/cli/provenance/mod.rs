@@ -41,7 +41,7 @@ const BUILD_SERVERS: [[&str; 3]; 6] = [
 const GIT_LIMIT: Duration = Duration::from_secs(10);
 const LONGEST_FILE: u64 = 64 << 20;
 
-/// Released readers look at only 4,096 bytes of a header.
+/// The list of runs reads only 4,096 bytes of a header.
 const LONGEST_VALUE: usize = 150;
 
 /// `configuration` is `None` for a Compose project without a kitchen file.

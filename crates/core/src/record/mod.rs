@@ -62,17 +62,9 @@ pub struct Header {
     pub at: Timestamp,
     /// Version of the program that wrote it.
     pub version: String,
-}
-
-/// The first line of a record.
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Header")]
-struct FullHeader<'a> {
-    #[serde(flatten)]
-    header: Header,
     /// Records of earlier releases lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    tested: Option<&'a Provenance>,
+    pub tested: Option<Provenance>,
 }
 
 /// One line of a record, for its JSON Schema.
@@ -81,7 +73,7 @@ struct FullHeader<'a> {
 #[allow(dead_code, reason = "only its schema is used")]
 pub enum Line {
     /// The first line.
-    Header(#[schemars(with = "FullHeader<'static>")] Header),
+    Header(Header),
     /// Any other line. Kinds of events that are not listed here are to be passed over.
     Event(crate::event::Event),
 }

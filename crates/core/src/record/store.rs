@@ -15,7 +15,7 @@ use super::collected::{ORIGINALS, UNRECORDED};
 use super::parts;
 use super::provenance::Provenance;
 use super::reader::{check_format, files, first};
-use super::{EVENTS, Header, VERDICT, Writer};
+use super::{EVENTS, Header, VERDICT, VERSION, Writer};
 use crate::state::{Error, Format};
 
 /// Longest first line that is looked at, in bytes.
@@ -93,8 +93,14 @@ impl Runs {
         keep: &Keep,
     ) -> io::Result<Writer> {
         private::directory(&self.dir)?;
-        let (dir, tested) = (self.dir.join(run.as_str()), self.tested.as_ref());
-        let writer = Writer::begin_with(&dir, run, version, at, keep.bytes, tested)?;
+        let header = Header {
+            record: VERSION,
+            run: run.clone(),
+            at,
+            version: version.into(),
+            tested: self.tested.clone(),
+        };
+        let writer = Writer::begin(&self.dir.join(run.as_str()), &header, keep.bytes)?;
         self.prune(keep, SystemTime::now());
         Ok(writer)
     }

@@ -4,14 +4,12 @@ use std::fs::{File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::names::RunId;
 use banquet_sdk_tools::private;
 use jiff::{SignedDuration, Timestamp};
 
 use super::joined::Joined;
-use super::provenance::Provenance;
 use super::words::StepWords;
-use super::{EVENTS, FullHeader, Header, VERDICT, VERSION, parts};
+use super::{EVENTS, Header, VERDICT, parts};
 use crate::event::{Event, EventKind};
 
 /// Bytes that wait to be written.
@@ -44,25 +42,8 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Begins the record of `run` in `dir`, which is made. Output is recorded up to `room` bytes.
-    pub fn begin(
-        dir: &Path,
-        run: &RunId,
-        version: &str,
-        at: Timestamp,
-        room: u64,
-    ) -> io::Result<Self> {
-        Self::begin_with(dir, run, version, at, room, None)
-    }
-
-    pub(super) fn begin_with(
-        dir: &Path,
-        run: &RunId,
-        version: &str,
-        at: Timestamp,
-        room: u64,
-        tested: Option<&Provenance>,
-    ) -> io::Result<Self> {
+    /// Begins a record in `dir`, which is made. Output is recorded up to `room` bytes.
+    pub(super) fn begin(dir: &Path, header: &Header, room: u64) -> io::Result<Self> {
         private::directory(dir)?;
         let file = private::create(&dir.join(EVENTS))?;
         match banquet_sdk_tools::os::try_lock(&file) {
@@ -83,16 +64,10 @@ impl Writer {
             joined: Joined::default(),
             line: Vec::new(),
             urgent: false,
-            flushed: at,
+            flushed: header.at,
             words: StepWords::default(),
         };
-        let header = Header {
-            record: VERSION,
-            run: run.clone(),
-            at,
-            version: version.into(),
-        };
-        serde_json::to_writer(&mut writer.file, &FullHeader { header, tested })?;
+        serde_json::to_writer(&mut writer.file, header)?;
         writer.file.write_all(b"\n")?;
         writer.file.flush()?;
         Ok(writer)
