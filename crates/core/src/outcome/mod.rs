@@ -1,3 +1,3 @@
 //! How a piece of work has ended.
 
-pub(crate) use crate::event::{Failure, FailureKind, Outcome};
+pub(crate) use crate::event::{Failure, Outcome};

@@ -11,7 +11,7 @@ pub(crate) use serde::{Deserialize, Serialize};
 
 pub(crate) use crate::config::file_keys::RELEASE;
 pub(crate) use crate::config::key::{Key, key, key_names, keys};
-pub(crate) use crate::event::{Cause, EventKind};
+pub(crate) use crate::event::{Cause, EventKind, Failure, Outcome};
 pub(crate) use crate::matrix::steps::Reader;
 pub(crate) use crate::matrix::steps::declare::{Declare, DeclareBlock, Draft};
 pub(crate) use crate::matrix::steps::form::{Effect, FOR, Form, Sides, Syntax, TRANSPORT};
@@ -20,7 +20,6 @@ pub(crate) use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 pub(crate) use crate::matrix::{
     Block, Instance, Kind, Step, StepNode, TimeLimit, WarningCode, WeakPass,
 };
-pub(crate) use crate::outcome::{Failure, Outcome};
 pub(crate) use crate::plan::{
     Abilities, Describe, DescribeBlock, DescribeFault, Persistence, PlannedStep, Request,
     Requirements, TitleUse, UserCommand,

@@ -50,7 +50,7 @@ pub fn judge_again(record: &Path, gate: bool) -> Result<HashMap<String, Rejudged
                 let result = Rejudged {
                     warnings: [evidence.plan.warnings.clone(), decision.warnings].concat(),
                     notes: decision.notes,
-                    failure: decision.failure.map(Failure::from),
+                    failure: decision.failure,
                     had_failed: has_failed,
                 };
                 results.insert(line.subject, result);

@@ -7,10 +7,9 @@ use banquet_sdk::State;
 use futures::FutureExt;
 
 use super::hooks;
-use crate::event::{Cause, EventKind};
+use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::actions::Form;
 use crate::matrix::{Action, Kind};
-use crate::outcome::Failure;
 use crate::run::api::handles::Machine;
 use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};

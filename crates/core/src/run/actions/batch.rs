@@ -3,9 +3,8 @@
 use banquet_sdk::{Batch, Context, Converged, Error, Output, TestCase};
 
 use super::machines::ClusterMachines;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
-use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::seat::{Reply, Request};

@@ -9,9 +9,8 @@ use banquet_sdk_tools::shell::Commands;
 use banquet_sdk_tools::tasks::spawn_blocking;
 use futures::FutureExt;
 
-use crate::event::{Cause, EventKind, Place};
+use crate::event::{Cause, EventKind, Failure, Place};
 use crate::matrix::TimeLimit;
-use crate::outcome::Failure;
 use crate::record::MaskedCopy;
 use crate::record::collected::{self, ORIGINALS, UNRECORDED};
 use crate::run::engine::job::Job;

@@ -8,9 +8,8 @@ use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{ActionKind, Instance, Kind, phases};
-use crate::outcome::{Failure, Outcome};
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -7,9 +7,8 @@ use banquet_sdk::wording;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Filter, Instance};
-use crate::outcome::Failure;
 
 /// One hook, as written; a string is a local command.
 #[derive(Debug, Default, Deserialize)]

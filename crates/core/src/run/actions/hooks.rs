@@ -8,9 +8,8 @@ use banquet_sdk_tools::{first_line, login, os, process};
 use serde_json::Value;
 
 use super::hook_settings::{Hook, hooks};
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
-use crate::outcome::Failure;
 use crate::plan::{mentions_port, name_peers_file};
 use crate::run::engine::context::context;
 use crate::run::engine::job::Job;

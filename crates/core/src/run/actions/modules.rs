@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use banquet_sdk::{Changes, Context, Modules, State};
 
+use crate::event::Failure;
 use crate::matrix::{Instance, Kind};
-use crate::outcome::Failure;
 use crate::run::engine::context::{context, quiet_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

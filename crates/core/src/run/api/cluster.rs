@@ -3,8 +3,8 @@
 use futures::FutureExt;
 
 use super::handles::{Machine, StepContext};
+use crate::event::Failure;
 use crate::matrix::Step;
-use crate::outcome::Failure;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::snapshot;
 use crate::run::engine::infrastructure::{blame_infrastructure, check_infrastructure};

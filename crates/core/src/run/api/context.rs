@@ -8,7 +8,7 @@ use super::faults::FaultService;
 use super::handles::{Machine, StepContext};
 use super::report::ReportService;
 use super::workstation::WorkstationService;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::expression::Expressions;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;

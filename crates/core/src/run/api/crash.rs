@@ -8,8 +8,7 @@ use std::time::Duration;
 use banquet_sdk::main_process::{Launch, Phase, Process, Role};
 
 use super::handles::{FaultTarget, Machine};
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::restarts::Restartable;
 use crate::run::mutex::locked;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::event::Sample;
-use crate::outcome::Failure;
+use crate::event::{Failure, Sample};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::stalled::find_expired_limit;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::handles::StepContext;
 use super::traits::Fault;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::scope::{Scope, sleep};
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::requested::RequestedFaults;

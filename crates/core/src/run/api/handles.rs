@@ -4,8 +4,8 @@ use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::Status;
 
+use crate::event::Failure;
 use crate::matrix::Step;
-use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;

@@ -6,7 +6,7 @@ use banquet_sdk::{Changes, Connection, Context, Converged, Error, State, TestCas
 use futures::FutureExt;
 
 use super::handles::Machine;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::plan::no_machine;
 use crate::run::actions::action::action;
 use crate::run::actions::baselines::Baselines;

@@ -7,7 +7,7 @@ use banquet_sdk::releases::Release;
 use super::cluster::ClusterService;
 use super::handles::StepContext;
 use super::workstation::WorkstationService;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::releases::members::find_checkout;
 use crate::run::releases::upgrade::Move;
 

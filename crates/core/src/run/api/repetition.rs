@@ -5,9 +5,8 @@ use std::sync::Arc;
 use futures::FutureExt;
 
 use super::handles::StepContext;
-use crate::event::Place;
+use crate::event::{Failure, Place};
 use crate::matrix::{Cluster, Step};
-use crate::outcome::Failure;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::step::perform;
 use crate::run::observers::expected_failure::Captured;

@@ -4,8 +4,7 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
-use crate::event::{EventKind, Place};
-use crate::outcome::Failure;
+use crate::event::{EventKind, Failure, Place};
 use crate::run::actions::collect;
 use crate::run::control::Approver;
 use crate::run::engine::job::Job;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use banquet_sdk::{Context, Health, Services};
 
 use super::handles::Machine;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::fault::restarts;
 use crate::run::mutex::locked;

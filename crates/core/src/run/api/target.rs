@@ -8,7 +8,7 @@ use banquet_sdk::{Error, Exec, Power, Status};
 use tokio::io::AsyncReadExt;
 
 use super::handles::{FaultTarget, Machine};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::fault::{command, links, power};
 use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::service;

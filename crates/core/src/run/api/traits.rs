@@ -9,10 +9,9 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::handles::{FaultTarget, Machine, StepContext};
-use crate::event::Cause;
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::StepNode;
 use crate::matrix::actions::Form;
-use crate::outcome::{Failure, Outcome};
 use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;

@@ -3,7 +3,7 @@
 use banquet_sdk::Environment;
 
 use super::handles::StepContext;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::reuse::{Marks, Point};
 use crate::run::engine::context::{on_workstation, set_step_variables};
 use crate::run::engine::scope::Scope;

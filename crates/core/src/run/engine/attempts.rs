@@ -13,9 +13,8 @@ use super::node::RunNode;
 use super::scope::{Scope, sleep};
 use super::single_attempt::Attempt;
 use super::stalled::blame_stall;
-use crate::event::{EventKind, Place};
+use crate::event::{EventKind, Failure, Outcome, Place};
 use crate::matrix::{Repeat, StepNode, StepOptions, TimeLimit, WarningCode};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
@@ -145,7 +144,7 @@ impl<'a> Tries<'a> {
             place: self.place,
             title: self.title,
             attempts: self.attempts.into_inner(),
-            outcome: outcome.clone().into(),
+            outcome: outcome.clone(),
             duration: started.elapsed(),
         };
         self.job.send(finished).await;
@@ -188,7 +187,7 @@ impl<'a> Tries<'a> {
                         place: self.place.clone(),
                         title: title.into(),
                         attempt,
-                        failure: failure.clone().into(),
+                        failure: failure.clone(),
                     };
                     last = Some(failure);
                     self.job.record(&scope.step, Observed::Discarded { began });
@@ -273,7 +272,7 @@ impl<'a> Tries<'a> {
                             place: self.place.clone(),
                             title,
                             round,
-                            failure: failure.clone().into(),
+                            failure: failure.clone(),
                         })
                         .await;
                     failed.push((round, failure));

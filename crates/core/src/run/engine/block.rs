@@ -5,8 +5,8 @@ use futures::stream::FuturesOrdered;
 
 use super::node::RunNode;
 use super::scope::Scope;
+use crate::event::{Failure, Outcome};
 use crate::matrix::Block;
-use crate::outcome::{Failure, Outcome};
 use crate::run::api::traits::BlockContext;
 
 /// The steps of a block, each under the number that it has in the block as it is written.

@@ -10,8 +10,7 @@ use tokio::time::Instant;
 
 use super::job::Job;
 use super::scope::Scope;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 
 /// Jenkins waits up to five seconds for all children, and GitLab one second for each.
 const LONG_WAIT: Duration = Duration::from_secs(6);

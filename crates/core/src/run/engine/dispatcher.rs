@@ -17,8 +17,7 @@ use tokio::time::Instant;
 use super::executor::Executor;
 use super::job::Job;
 use crate::config::Config;
-use crate::event::{self, Cause, Event, EventKind, RunVerdict};
-use crate::outcome::{Failure, Outcome};
+use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use crate::plan::{Plan, Task};
 use crate::run::control::Control;
 use crate::run::events::described;
@@ -232,7 +231,7 @@ impl Dispatcher<'_> {
                     }
                     None => self.task(task).await,
                 };
-                if matches!(summary.outcome, event::Outcome::Failed(_)) {
+                if matches!(summary.outcome, Outcome::Failed(_)) {
                     failed.store(true, Ordering::Relaxed);
                 }
                 (index, summary)
@@ -356,14 +355,14 @@ impl Dispatcher<'_> {
             .sink
             .send(EventKind::SubjectFinished {
                 subject: name.clone(),
-                outcome: outcome.clone().into(),
+                outcome: outcome.clone(),
                 duration,
             })
             .await;
         let members = task.subject.members().iter();
         SubjectSummary {
             name,
-            outcome: outcome.into(),
+            outcome,
             duration,
             steps,
             logs: members

@@ -16,9 +16,8 @@ use super::port_access::check_port_access;
 use super::scope::Scope;
 use super::stalled::record_stalls;
 use super::work::Work;
-use crate::event::{self, Cause};
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Instance, StepNode};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::fingerprint::hash_settings;
 use crate::plan::title::title;
 use crate::plan::{Command, DestroyPolicy, Item, Subject};
@@ -203,11 +202,7 @@ impl<'a> Executor<'a> {
         let keeps_machines = cleanup == DestroyPolicy::Never
             || (cleanup == DestroyPolicy::Passing && ended.is_err());
         let passed = self.steps.iter().filter(|it| {
-            keeps_machines
-                && !matches!(
-                    it.outcome,
-                    event::Outcome::Failed(_) | event::Outcome::Partly(_)
-                )
+            keeps_machines && !matches!(it.outcome, Outcome::Failed(_) | Outcome::Partly(_))
         });
         let passed: Vec<_> = passed.map(|it| it.number).collect();
         let stored = freshness::store_resume_inputs(job, &passed)
@@ -428,7 +423,7 @@ impl<'a> Executor<'a> {
         self.steps.push(StepSummary {
             number,
             title: title(node),
-            outcome: outcome.clone().into(),
+            outcome: outcome.clone(),
             duration,
         });
         self.note(number, node, &outcome)?;

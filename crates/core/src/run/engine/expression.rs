@@ -12,13 +12,12 @@ use serde_json::{Map, Value, json};
 use super::outputs::{Outputs, show_output};
 use super::scope::Scope;
 use crate::config::for_each_text;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::expression::{
     Endpoint, Names, OUTPUTS, SHOW_OUTPUT, Template, Wrong, exact, host_and_port, read_setting,
     read_step,
 };
 use crate::matrix::{Cluster, Instance};
-use crate::outcome::Failure;
 use crate::run::members::ports::table::{Forwarded, placeholder};
 
 /// What expressions may name at a moment of the run. Facts of all members are gathered when a text asks

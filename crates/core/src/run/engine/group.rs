@@ -16,9 +16,8 @@ use super::job::Job;
 use super::node::RunNode;
 use super::scope::Scope;
 use super::seat::{Message, ReplySender, Request, Seat};
-use crate::event::{self, EventKind};
+use crate::event::{EventKind, Failure, Outcome};
 use crate::matrix::{Block, Step, StepGroup, StepNode};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
 use crate::run::actions::batch::run_batch;
 use crate::run::fault::choose_groups;
@@ -151,7 +150,7 @@ async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope, reason: &
         place,
         title: title(node),
         attempts: 1,
-        outcome: event::Outcome::Skipped(reason.into()),
+        outcome: Outcome::Skipped(reason.into()),
         duration: Duration::ZERO,
     })
     .await;

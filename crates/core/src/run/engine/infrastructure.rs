@@ -8,8 +8,7 @@ use futures::future::BoxFuture;
 
 use super::context::quiet_context;
 use super::job::Job;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::fault::holders::check_holders;
 use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::member::Member;

@@ -5,10 +5,9 @@ use tokio::time::Instant;
 
 use super::job::Job;
 use super::scope::Scope;
-use crate::event::Cause;
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::actions::Effect;
 use crate::matrix::{Step, StepNode};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::Mutation;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::mutation::MutatedRun;
@@ -111,7 +110,7 @@ fn defer_failure(run: &MutatedRun, node: &StepNode, scope: &Scope, outcome: Outc
         other => return other,
     };
     if matches!(failure.cause, Cause::Verify | Cause::Converge) {
-        run.first_failure.get_or_init(|| failure.clone().into());
+        run.first_failure.get_or_init(|| failure.clone());
     }
     let has_open_check = scope
         .step

@@ -5,8 +5,8 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 
 use super::scope::Scope;
+use crate::event::{Failure, Outcome};
 use crate::matrix::StepNode;
-use crate::outcome::{Failure, Outcome};
 
 /// Runs a step or a block, with all its attempts.
 pub(crate) trait RunNode: Sync {

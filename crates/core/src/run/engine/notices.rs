@@ -3,8 +3,7 @@
 use shell_words::quote;
 
 use super::job::Job;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::plan::Command;
 use crate::state::made_with::Outdated;
 

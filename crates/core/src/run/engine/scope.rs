@@ -10,9 +10,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::seat::Seat;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
-use crate::outcome::Failure;
 use crate::run::members::ports::table::Forwarded;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use banquet_sdk::{Context, Converged, TestCase};
 use tokio::sync::{mpsc, oneshot};
 
+use crate::event::Failure;
 use crate::matrix::{Instance, Kind};
-use crate::outcome::Failure;
 
 /// A member that is ready for its provisioner or verifier.
 pub(crate) struct Request {

@@ -7,9 +7,8 @@ use banquet_sdk_tools::tasks::join_all;
 use futures::future::BoxFuture;
 
 use super::busiest::find_busiest;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Choice, Step};
-use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;

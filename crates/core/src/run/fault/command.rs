@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Exec, ExitStatus};
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
-use crate::outcome::Failure;
 use crate::run::api::handles::Machine;
 use crate::run::engine::scope::Scope;
 use crate::run::members::ports::access::{Access, LocalCommand};

@@ -9,7 +9,7 @@ use super::links::break_links;
 use super::power::{ended_with_power, struck};
 use super::report::report_set;
 use super::{restarts, sites};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::plan::Persistence;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::api::traits::Fault;

@@ -3,8 +3,7 @@
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::wording::time;
 
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::plan::and_more;
 use crate::run::api::handles::FaultTarget;
 use crate::run::observers::clock::micros;

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 use super::report::report_healed;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::Instance;
-use crate::outcome::Failure;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -9,7 +9,7 @@ use super::links::{list_covered_addresses, undo_links};
 use super::power::{reopen_recreations, run_due_starts, undo_power};
 use super::requested::RequestedFaults;
 use super::sites;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::entry::{LedgerEntry, describe_in_force};

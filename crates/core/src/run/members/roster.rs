@@ -7,9 +7,8 @@ use banquet_sdk::{Peer, Peers, Target};
 use banquet_sdk_tools::no_proxy;
 
 use super::member::Member;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::Instance;
-use crate::outcome::Failure;
 use crate::plan::{MemberPort, NamedPorts};
 
 /// The machines of a cluster, or one instance alone.

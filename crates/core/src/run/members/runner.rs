@@ -13,7 +13,7 @@ use banquet_sdk_tools::shell::{stop_locally_on_error, stop_on_error_or_false};
 
 use super::connect::connect;
 use super::member::Member;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::context::{on_member, on_workstation};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

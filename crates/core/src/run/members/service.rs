@@ -6,10 +6,9 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::member::Member;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::actions::Form;
 use crate::matrix::{Step, TimeLimit};
-use crate::outcome::Failure;
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

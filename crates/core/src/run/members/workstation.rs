@@ -10,9 +10,8 @@ use banquet_sdk::{Context, PluginInfo, Section};
 use banquet_sdk_tools::outside::file::own_directory;
 use serde_json::Value;
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
-use crate::outcome::Failure;
 
 /// Gives a provisioner or verifier a place in a directory of this user and instance, where the
 /// configuration gives none.

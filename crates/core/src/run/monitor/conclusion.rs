@@ -7,7 +7,7 @@ use banquet_sdk::wording;
 use super::readiness::probe_at_end;
 use super::state::{Depth, READ_LIMIT};
 use super::units::read_units;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::clock::micros;

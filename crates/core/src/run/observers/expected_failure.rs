@@ -5,9 +5,8 @@ use std::sync::{Arc, Mutex};
 use banquet_sdk_tools::Secrets;
 
 use super::probe::pattern;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::FailureReason;
-use crate::outcome::Failure;
 use crate::run::mutex::locked;
 use crate::verdict::rules::FailureOutput;
 

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Discard, Exec};
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Kind, Plugins};
-use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 

@@ -3,8 +3,7 @@
 //! The kitchen cleans the scripts that it finds in a command. Others, such as those that `find` or
 //! `make` start, can pass although they should fail: `set -e` with a carriage return sets nothing.
 
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 
 /// The ends of a shell's messages about a word with a carriage return. Bash shows it as `$'…\r'`.
 const COMPLAINTS: [&str; 6] = [

@@ -2,8 +2,8 @@
 
 use banquet_sdk_tools::script::simple_commands;
 
+use crate::event::Failure;
 use crate::matrix::{Action, Instance, Step};
-use crate::outcome::Failure;
 use crate::plan::{posix_command, runs_one_of};
 use crate::run::engine::context::stops_on_error;
 use crate::run::engine::job::Job;

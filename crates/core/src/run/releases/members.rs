@@ -6,8 +6,8 @@ use banquet_sdk::releases::{RELEASE_KEY, Release};
 use serde_json::json;
 
 use super::table::Checkout;
+use crate::event::Failure;
 use crate::matrix::{Instance, Kind};
-use crate::outcome::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::work::Work;
 use crate::run::members::member::Member;

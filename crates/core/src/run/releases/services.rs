@@ -8,9 +8,8 @@ use banquet_sdk::{Context, ErrorKind, Power, State};
 
 use super::members::store_release;
 use super::updates::find_driver;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::Action;
-use crate::outcome::Failure;
 use crate::run::actions::action::action_of_fault;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::engine::context::driver_context;

@@ -9,9 +9,8 @@ use banquet_sdk_tools::release::find_release;
 use banquet_sdk_tools::tasks::spawn_blocking;
 
 use crate::config::{self, Config};
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Matrix};
-use crate::outcome::Failure;
 use crate::run::kitchen::{Kitchen, Run};
 use crate::run::mutex::locked;
 

@@ -7,9 +7,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
 use crate::config::Config;
-use crate::event::{self, Cause, EventKind};
+use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::title::title;
 use crate::plan::{Facts, Planner};
 use crate::run::engine::job::Job;
@@ -238,8 +237,8 @@ impl<'a> Requester<'a> {
         self.job.run.sink.secrets.mask(text).into_owned()
     }
 
-    fn mask_failure(&self, failure: &Failure) -> event::Failure {
-        event::Failure {
+    fn mask_failure(&self, failure: &Failure) -> Failure {
+        Failure {
             message: self.mask(&failure.message),
             hints: failure.hints.iter().map(|hint| self.mask(hint)).collect(),
             ..*failure

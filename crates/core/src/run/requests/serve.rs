@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::execute::Requester;
 use super::protocol::{IO_TIMEOUT, MAX_REQUEST_BYTES, StepReply, StepRequest};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 

@@ -7,9 +7,8 @@ use std::path::PathBuf;
 use banquet_sdk_tools::private;
 use serde::{Deserialize, Serialize};
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Cluster, StepNode};
-use crate::outcome::Failure;
 use crate::plan::Subject;
 use crate::reuse::{FailedRun, Files, Marks, Stage, is_step_text, stages};
 use crate::run::engine::job::Job;

@@ -9,8 +9,8 @@ use banquet_sdk_tools::container::REAPER;
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::sockets::parse_listeners;
 
+use crate::event::Failure;
 use crate::matrix::TimeLimit;
-use crate::outcome::Failure;
 use crate::reuse::Running;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

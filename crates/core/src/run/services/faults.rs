@@ -3,8 +3,7 @@
 use banquet_sdk::{Discard, ErrorKind, Exec};
 
 use super::health::{check_services, is_service, network_owner};
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::plan::Persistence;
 use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;

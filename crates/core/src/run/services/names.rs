@@ -8,8 +8,7 @@ use banquet_sdk::Health;
 
 use super::faults::lacks_network;
 use super::health::{is_service, observe_health, service_driver};
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::Target;

@@ -7,8 +7,7 @@ use banquet_sdk::UNPUBLISHED_PORTS;
 use regex::Regex;
 
 use super::health::is_service;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::job::Job;
 
 static LOOPBACK_PORT: LazyLock<Regex> = LazyLock::new(|| {

@@ -8,9 +8,8 @@ use banquet_sdk::project_copy::{
 };
 
 use super::health::service_driver;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::each;
-use crate::outcome::Failure;
 use crate::plan::{Command, Item};
 use crate::run::engine::context::{driver_context, quiet_context};
 use crate::run::engine::job::Job;

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::addresses::AddressClaims;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::mutex::locked;
 
 /// A failure shows this many lines of each of this many services.

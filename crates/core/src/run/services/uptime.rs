@@ -7,8 +7,7 @@ use banquet_sdk::Health;
 use tokio::time::Instant;
 
 use super::health::service_driver;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::plan::Command;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
+use crate::event::FailureKind;
 use crate::matrix::OwnFault;
-use crate::outcome::FailureKind;
 use crate::step::*;
 
 #[derive(Serialize, Deserialize)]

@@ -177,7 +177,7 @@ async fn report_retry(machine: &Machine<'_>, remedy: &str, failure: Failure) {
         place,
         action: machine.work.action.form.kind(),
         remedy: remedy.into(),
-        failure: failure.into(),
+        failure,
     };
     machine.report().send(event).await;
 }

@@ -7,9 +7,8 @@ use super::{
     availability, chance, expected_failure, facts, faults, local_tests, members, plan, promises,
     stalls,
 };
-use crate::event::Cause;
+use crate::event::{Cause, Failure, FailureKind};
 use crate::matrix::{WarningCode, WeakPass};
-use crate::outcome::{Failure, FailureKind};
 use crate::plan::and_more;
 use crate::timeline::Observed;
 use crate::timeline::outline::Outline;

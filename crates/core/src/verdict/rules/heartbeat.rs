@@ -9,8 +9,7 @@ use super::statistics::{Begun, Statistics};
 use super::trouble::{
     ALL_PATTERNS, Circumstances, FLAPPING, Trouble, find_troubles, find_unfinished,
 };
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::timeline::{Period, Unsteady};
 
 /// How long a heartbeat or workload without `max_outage` waits for the service at its end.

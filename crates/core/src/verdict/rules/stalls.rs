@@ -8,9 +8,8 @@ use banquet_sdk::wording;
 use super::evidence::{Evidence, FaultSpan};
 use crate::timeline::checks::Timing;
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure, FailureKind};
 use crate::matrix::{WarningCode, WeakPass};
-use crate::outcome::{Failure, FailureKind};
 use crate::timeline::{Entry, Observed, Period};
 
 /// A machine that is only busy wakes a sleeping task much sooner.

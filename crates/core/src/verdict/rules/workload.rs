@@ -7,7 +7,7 @@ use super::availability::describe_losses;
 use super::heartbeat::{RECOVERY_LIMIT, failure};
 use super::stalls::{blame, format_time, undisturbed_time};
 use super::trouble::{ALL_PATTERNS, Circumstances, Trouble, find_troubles, find_unfinished};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::timeline::{Period, Unsteady};
 
 /// Further kinds of operations are counted together.

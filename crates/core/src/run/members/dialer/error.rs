@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Error, ErrorKind};
 
-use crate::outcome::Failure;
+use crate::event::Failure;
 
 /// Why there is no stream to the member's port.
 #[derive(Debug)]

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use super::handle::{Dialer, wait_until};
 use super::target::{Target, is_loopback};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::members::member::Member;
 use crate::run::members::roster::Known;
 use crate::run::mutex::locked;

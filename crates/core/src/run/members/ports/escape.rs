@@ -7,8 +7,7 @@ use banquet_sdk_tools::sockets::list_connections;
 use super::host::{NO_PORTS_HINT, STOP_HINT};
 use super::table::{Connections, HostPorts};
 use super::usage::count_wrapper_calls;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::job::Job;
 
 pub(super) struct EscapeWatch {

@@ -21,7 +21,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::members::dialer::DialError;
 use crate::run::mutex::locked;
 

@@ -19,8 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::forward::Forward;
 use super::local_commands::{find_obstacle_to_redirection, list_local_commands};
 use super::table::{Connections, HostPorts};
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::job::Job;
 use crate::run::services::project_copy::{find_copy, is_cleanup};
 

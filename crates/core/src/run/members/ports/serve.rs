@@ -10,7 +10,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::forward::Upstream;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::plan::MemberPort;
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::DialError;

@@ -6,9 +6,8 @@ use indexmap::IndexMap;
 
 use super::ruling::{Finding, Ruling};
 use super::units::judge_units;
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{WarningCode, WeakPass};
-use crate::outcome::Failure;
 use crate::timeline::Observed;
 use crate::timeline::traffic::FaultClass;
 use crate::verdict::rules::evidence::Evidence;
