@@ -16,7 +16,6 @@ pub mod hashing;
 pub mod inspect;
 pub mod leftovers;
 pub mod matrix;
-mod outcome;
 pub mod plan;
 pub mod record;
 pub mod registry;

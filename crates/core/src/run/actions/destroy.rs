@@ -9,9 +9,8 @@ use banquet_sdk_tools::cleanup;
 use futures::FutureExt;
 use tokio::time::Instant;
 
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Instance, Kind, instance_name, limits};
-use crate::outcome::Failure;
 use crate::plan::Command;
 use crate::run::engine::context::context;
 use crate::run::engine::job::Job;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use banquet_sdk::{Error, ErrorKind, Result};
 
+use crate::event::Failure;
 use crate::matrix::Instance;
-use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -9,9 +9,8 @@ use banquet_sdk_tools::{lookup, private};
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, phases};
-use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -6,7 +6,7 @@ use banquet_sdk_tools::addresses::parse_address;
 use banquet_sdk_tools::links::tap::Tap;
 
 use super::handles::Machine;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::context::quiet_context;
 
 impl Machine<'_> {

@@ -6,7 +6,7 @@ use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Power, Status};
 
 use super::handles::{FaultTarget, Machine};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::fault::{power, recreation, restarts, shutdown, switch};
 use crate::run::releases::updates::report_outdated;
 use crate::run::services::health::is_service;

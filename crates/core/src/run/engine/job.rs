@@ -12,10 +12,9 @@ use tokio::time::Instant;
 use super::expression::{Expressions, Own};
 use super::outputs::Outputs;
 use super::scope::Scope;
-use crate::event::{Cause, EventKind, Place};
+use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
 use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
-use crate::outcome::{Failure, Outcome};
 use crate::plan::outline::record_outline;
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
@@ -290,7 +289,7 @@ impl<'a> Job<'a> {
         self.send(EventKind::ActionFinished {
             place,
             action,
-            outcome: outcome.into(),
+            outcome,
             duration,
         })
         .await;

@@ -8,8 +8,8 @@ use banquet_sdk::ErrorKind;
 
 use super::context::quiet_context;
 use super::job::Job;
+use crate::event::Failure;
 use crate::matrix::{Step, each};
-use crate::outcome::Failure;
 use crate::plan::{Item, Task, probed_suite};
 
 /// A driver that takes longer reports its problem when it creates the machine.

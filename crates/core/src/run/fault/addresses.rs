@@ -13,9 +13,8 @@ use futures::FutureExt;
 
 use super::container_starts::unless_restarting;
 use super::rules::{Host, Presence, involves};
-use crate::event::Cause;
+use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
-use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -8,7 +8,7 @@ use banquet_sdk::main_process::{MainProcess, Phase};
 use tokio::time::{Instant, sleep};
 
 use super::rules::Network;
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::fault::entry::LedgerEntry;

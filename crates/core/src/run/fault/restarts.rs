@@ -9,7 +9,7 @@ use banquet_sdk::main_process::{Launch, MainProcess, Phase};
 use tokio::time::{Instant, sleep};
 
 use super::{links, power, sites};
-use crate::outcome::Failure;
+use crate::event::Failure;
 use crate::run::actions::gossip::late_gossip;
 use crate::run::engine::context::{driver_context, quiet_context};
 use crate::run::engine::job::Job;

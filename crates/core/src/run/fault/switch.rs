@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use banquet_sdk::Power;
 use banquet_sdk::power_control::{Shutdown, Switch};
 
+use crate::event::Failure;
 use crate::matrix::phases::power_word;
-use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

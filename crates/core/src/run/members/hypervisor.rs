@@ -7,8 +7,7 @@ use banquet_sdk::Status;
 use tokio_util::sync::CancellationToken;
 
 use super::member::Member;
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -9,9 +9,8 @@ use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 
 use super::running::running;
-use crate::event::{Cause, EventKind, Outcome};
+use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{StepNode, TimeLimit};
-use crate::outcome::Failure;
 use crate::plan::title::title;
 use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Running, Stage, Start};
 use crate::run::actions::snapshot;

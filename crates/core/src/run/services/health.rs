@@ -8,8 +8,7 @@ use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
-use crate::event::Cause;
-use crate::outcome::Failure;
+use crate::event::{Cause, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use banquet_sdk::{Relay, RelayPlace};
 
 use super::handle::Dialer;
+use crate::event::Failure;
 use crate::matrix::Kind;
-use crate::outcome::Failure;
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;

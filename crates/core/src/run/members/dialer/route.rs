@@ -10,8 +10,8 @@ use tokio::net::TcpStream;
 
 use super::handle::Dialer;
 use super::route_cache::Route;
+use crate::event::Failure;
 use crate::matrix::Kind;
-use crate::outcome::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

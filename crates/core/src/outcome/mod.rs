@@ -1,3 +1,0 @@
-//! How a piece of work has ended.
-
-pub(crate) use crate::event::{Failure, Outcome};
