@@ -53,6 +53,7 @@ pub fn find_ambiguity(mut command: clap::Command, arguments: &[OsString]) -> Opt
         let prefix = arguments[position].to_str()?;
         let mut names: Vec<&str> = command
             .get_subcommands()
+            .filter(|it| !it.is_hide_set())
             .flat_map(|it| it.get_all_aliases().chain([it.get_name()]))
             .filter(|name| name.starts_with(prefix))
             .collect();
