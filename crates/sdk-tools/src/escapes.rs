@@ -33,7 +33,7 @@ pub fn pieces(line: &str) -> impl Iterator<Item = (usize, Piece<'_>)> {
 }
 
 /// Whether all of `line` is shown, as nearly every line is.
-pub fn is_plain(line: &str) -> bool {
+pub(crate) fn is_plain(line: &str) -> bool {
     is_printable_ascii(line) || !line.chars().any(is_hidden)
 }
 
@@ -88,7 +88,7 @@ fn is_suspicious(byte: u8) -> bool {
 }
 
 /// Whether a terminal shows nothing for the character.
-pub fn is_hidden(character: char) -> bool {
+pub(crate) fn is_hidden(character: char) -> bool {
     (character.is_control() && character != '\t' && character != '\n')
         || matches!(character,
             '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}'

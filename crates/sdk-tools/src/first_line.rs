@@ -73,14 +73,6 @@ fn of_file(path: &Path, name: &str, status: ExitStatus) -> Option<Vec<String>> {
     }
 }
 
-/// Sentences about the file `path` of the workstation whose copy ran on a machine, called `name`.
-pub fn of_copy(path: &Path, name: &str) -> Vec<String> {
-    match head(path).map(|head| FirstLine::of(&head)) {
-        Some(FirstLine::Return) => carriage_return(name),
-        _ => Vec::new(),
-    }
-}
-
 /// As [`of_command`], of a command on a machine, which is asked for the files' first lines.
 pub async fn on_machine(
     shell: banquet_sdk::Shell,

@@ -13,7 +13,7 @@ use rsa::{Pkcs1v15Encrypt, RsaPrivateKey};
 const FIRST_BOOT: Duration = Duration::from_secs(20 * 60);
 
 /// Whether the transport needs the password that the machine invents.
-pub fn is_needed(cx: &Context) -> bool {
+pub(crate) fn is_needed(cx: &Context) -> bool {
     let has_own = ["password", "client_cert"]
         .iter()
         .any(|key| cx.transport_setting(key).is_some());

@@ -8,20 +8,20 @@ pub use banquet_helper::netlink::{
 use banquet_helper::netlink::{ERROR, NESTED, result_code};
 
 /// Numbers of protocols.
-pub const ROUTE: u8 = 0;
-pub const SOCK_DIAG: u8 = 4;
+pub(crate) const ROUTE: u8 = 0;
+pub(crate) const SOCK_DIAG: u8 = 4;
 pub const NETFILTER: u8 = 12;
 
 /// Flags of a message.
 pub const EXCLUSIVE: u16 = 0x200;
 pub const CREATE: u16 = 0x400;
-pub const APPEND: u16 = 0x800;
+pub(crate) const APPEND: u16 = 0x800;
 
 pub fn text(kind: u16, value: &str) -> Vec<u8> {
     attribute(kind, &[value.as_bytes(), &[0]].concat())
 }
 
-pub fn nested(kind: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
+pub(crate) fn nested(kind: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
     attribute(kind | NESTED, &attributes.concat())
 }
 

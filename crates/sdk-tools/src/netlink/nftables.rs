@@ -3,11 +3,11 @@
 use super::{APPEND, CREATE, DUMP, attribute, find_attribute, message, messages, nested, text};
 
 pub const NEW_TABLE: u8 = 0;
-pub const GET_TABLE: u8 = 1;
-pub const DELETE_TABLE: u8 = 2;
+pub(crate) const GET_TABLE: u8 = 1;
+pub(crate) const DELETE_TABLE: u8 = 2;
 const NEW_CHAIN: u8 = 3;
 const NEW_RULE: u8 = 6;
-pub const DELETE_RULES: u8 = 8;
+pub(crate) const DELETE_RULES: u8 = 8;
 const BATCH_BEGIN: u16 = 16;
 const BATCH_END: u16 = 17;
 const SUBSYSTEM: u8 = 10;
@@ -16,20 +16,20 @@ const SUBSYSTEM: u8 = 10;
 pub const REGISTER: u32 = 1;
 pub const META_PROTOCOL: u32 = 16;
 pub const NETWORK_HEADER: u32 = 1;
-pub const EQUAL: u32 = 0;
+pub(crate) const EQUAL: u32 = 0;
 pub const UNEQUAL: u32 = 1;
 pub const TCP: u8 = 6;
-pub const UDP: u8 = 17;
-pub const ICMPV6: u8 = 58;
+pub(crate) const UDP: u8 = 17;
+pub(crate) const ICMPV6: u8 = 58;
 pub const INET: u8 = 1;
-pub const IPV4: u8 = 2;
-pub const IPV6: u8 = 10;
-pub const META_FAMILY: u32 = 15;
-pub const TRANSPORT_HEADER: u32 = 2;
-pub const LESS: u32 = 2;
-pub const ACCEPT: i32 = 1;
+pub(crate) const IPV4: u8 = 2;
+pub(crate) const IPV6: u8 = 10;
+pub(crate) const META_FAMILY: u32 = 15;
+pub(crate) const TRANSPORT_HEADER: u32 = 2;
+pub(crate) const LESS: u32 = 2;
+pub(crate) const ACCEPT: i32 = 1;
 pub const DROP: i32 = 0;
-pub const JUMP: i32 = -3;
+pub(crate) const JUMP: i32 = -3;
 
 /// The encoded expressions of a rule, or some of them.
 pub type Expressions = Vec<u8>;
@@ -77,7 +77,7 @@ impl NamedTable<'_> {
 }
 
 /// Asks for the tables of all families.
-pub fn list_tables() -> Vec<u8> {
+pub(crate) fn list_tables() -> Vec<u8> {
     message(u16::from_be_bytes([SUBSYSTEM, GET_TABLE]), DUMP, &[&[0; 4]])
 }
 
@@ -143,7 +143,7 @@ pub fn number(kind: u16, value: u32) -> Vec<u8> {
 }
 
 /// The attributes 1, 2, 3 and so on, with these values.
-pub fn numbers(values: &[u32]) -> Vec<Vec<u8>> {
+pub(crate) fn numbers(values: &[u32]) -> Vec<Vec<u8>> {
     let values = (1..).zip(values);
     values.map(|(kind, value)| number(kind, *value)).collect()
 }

@@ -21,7 +21,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
 
-pub use names::{LocalNames, file_name_key, portable_mode, slashed, split_drive, split_paths};
+pub(crate) use names::LocalNames;
+pub use names::{file_name_key, portable_mode, slashed, split_drive, split_paths};
 pub use networks::{Network, networks};
 #[cfg(target_os = "linux")]
 pub(crate) use unix::namespace::{cover_file, enter_new_network_namespace};
@@ -35,7 +36,7 @@ pub use windows::{files::*, identity::*, process::*, socket, terminal};
 /// Whether the workstation runs Linux.
 pub const IS_LINUX: bool = cfg!(target_os = "linux");
 /// Whether the workstation runs macOS.
-pub const IS_MACOS: bool = cfg!(target_os = "macos");
+pub(crate) const IS_MACOS: bool = cfg!(target_os = "macos");
 /// Whether the workstation runs Windows.
 pub const IS_WINDOWS: bool = cfg!(windows);
 

@@ -3,7 +3,7 @@
 //! behind.
 
 /// Deepest nesting of blocks, and longest chain of `{{else if}}`.
-pub const DEEPEST: usize = 100;
+pub(crate) const DEEPEST: usize = 100;
 /// Deepest nesting of parentheses, brackets and braces between the begin of one tag and the next.
 const DEEPEST_EXPRESSION: usize = 50;
 

@@ -23,7 +23,6 @@ pub use clean::clean_user_data;
 pub use host::{Host, local_command, local_program};
 #[doc(hidden)]
 pub use negation::IgnoredFailure;
-pub use negation::find_ignored_negation;
 pub use outline::{SimpleCommand, simple_commands};
 pub use upload::{CleanFiles, clean_copy};
 

@@ -31,12 +31,6 @@ pub struct IgnoredFailure {
     pub file: Option<PathBuf>,
 }
 
-/// The first line of the first negated command in POSIX shell `code` whose result is lost, or of such
-/// a list of assertions with `&&`.
-pub fn find_ignored_negation(code: &str) -> Option<&str> {
-    code.get(find_assertion(code)?.span)?.lines().next()
-}
-
 impl IgnoredFailure {
     /// Searches POSIX shell `code`, and the code that it passes to `sh -c` or `eval`.
     pub fn find_in_code(code: &str) -> Option<Self> {
@@ -344,7 +338,11 @@ impl<'a> Parser<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::{IgnoredFailure, find_ignored_negation};
+    use super::{IgnoredFailure, find_assertion};
+
+    fn find_ignored_negation(code: &str) -> Option<&str> {
+        code.get(find_assertion(code)?.span)?.lines().next()
+    }
 
     #[test]
     fn list_that_ends_with_an_assertion_is_found() {

@@ -21,6 +21,7 @@ pub use paths::{
 pub use settings::Base;
 pub use stage::Stage;
 pub use sudo::{Sudo, prefixed};
-pub use transfer::{download, upload};
+pub use transfer::download;
+use transfer::upload;
 pub use watch::{Tail, Watch, plain};
 pub use workstation::{file_name, list_directory, local_path, pause, read_json, run_locally};

@@ -11,13 +11,13 @@ use rustix::fs::OFlags;
 use crate::os::{Change, FileId};
 
 /// Creates a directory that only this user can enter, and with `parents` the missing ones above it.
-pub fn create_private_directory(path: &Path, parents: bool) -> io::Result<()> {
+pub(crate) fn create_private_directory(path: &Path, parents: bool) -> io::Result<()> {
     let mut builder = DirBuilder::new();
     builder.recursive(parents).mode(0o700).create(path)
 }
 
 /// Creates a temporary directory in `parent` that only this user can enter.
-pub fn private_tempdir(parent: &Path, prefix: &str) -> io::Result<tempfile::TempDir> {
+pub(crate) fn private_tempdir(parent: &Path, prefix: &str) -> io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();
     builder.permissions(Permissions::from_mode(0o700));
     builder.prefix(prefix).tempdir_in(parent)
@@ -38,7 +38,7 @@ pub fn options_with_mode(mode: u32) -> OpenOptions {
 }
 
 /// Removes the access of other users to a file or directory.
-pub fn make_private(path: &Path, metadata: &Metadata) -> io::Result<()> {
+pub(crate) fn make_private(path: &Path, metadata: &Metadata) -> io::Result<()> {
     if metadata.mode() & 0o077 == 0 {
         return Ok(());
     }
@@ -66,7 +66,7 @@ pub fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
 }
 
 /// Keeps `open` from waiting for a pipe or taking a terminal.
-pub fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOptions {
+pub(crate) fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOptions {
     options.custom_flags((OFlags::NONBLOCK | OFlags::NOCTTY).bits().cast_signed())
 }
 
@@ -76,7 +76,7 @@ pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
 }
 
 /// Renames a file atomically. If `to` exists, the file system is not prompted to write to the disk.
-pub fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
+pub(crate) fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
     #[cfg(target_os = "linux")]
     {
         use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -147,7 +147,7 @@ pub fn real_path(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// A directory for temporary files whose path leaves room for the name of a socket.
-pub fn short_temp_dir() -> PathBuf {
+pub(crate) fn short_temp_dir() -> PathBuf {
     "/tmp".into()
 }
 

@@ -23,7 +23,7 @@ use crate::os::{Change, FileId, access_list, portable_mode};
 const TICKS_BEFORE_1970: u64 = 116_444_736_000_000_000;
 
 /// Creates a directory that only this user can enter, and with `parents` the missing ones above it.
-pub fn create_private_directory(path: &Path, parents: bool) -> io::Result<()> {
+pub(crate) fn create_private_directory(path: &Path, parents: bool) -> io::Result<()> {
     if parents && path.is_dir() {
         return Ok(());
     }
@@ -38,7 +38,7 @@ pub fn create_private_directory(path: &Path, parents: bool) -> io::Result<()> {
 }
 
 /// Creates a temporary directory in `parent` that only this user can enter.
-pub fn private_tempdir(parent: &Path, prefix: &str) -> io::Result<tempfile::TempDir> {
+pub(crate) fn private_tempdir(parent: &Path, prefix: &str) -> io::Result<tempfile::TempDir> {
     let directory = tempfile::Builder::new().prefix(prefix).tempdir_in(parent)?;
     // Only a new directory gets its list without a moment in which others can enter.
     fs::remove_dir(directory.path())?;
@@ -57,7 +57,7 @@ pub fn options_with_mode(_mode: u32) -> OpenOptions {
 }
 
 /// Removes the access of other users to a file or directory.
-pub fn make_private(path: &Path, metadata: &Metadata) -> io::Result<()> {
+pub(crate) fn make_private(path: &Path, metadata: &Metadata) -> io::Result<()> {
     // Setting the list of a directory visits all files below it.
     if is_private(path) {
         return Ok(());
@@ -99,7 +99,7 @@ pub fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
 }
 
 /// Keeps the server of a named pipe from acting as this user. Opening never waits on Windows.
-pub fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOptions {
+pub(crate) fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOptions {
     options.security_qos_flags(SECURITY_IDENTIFICATION)
 }
 
@@ -109,7 +109,7 @@ pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
 }
 
 /// Renames a file atomically.
-pub fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
+pub(crate) fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
     std::fs::rename(from, to)
 }
 
@@ -199,7 +199,7 @@ pub fn real_path(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// A directory for temporary files. Named pipes have no limit that concerns it.
-pub fn short_temp_dir() -> PathBuf {
+pub(crate) fn short_temp_dir() -> PathBuf {
     std::env::temp_dir()
 }
 
