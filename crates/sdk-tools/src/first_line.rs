@@ -147,7 +147,7 @@ fn is_here(program: &str) -> bool {
     if program.contains('/') {
         return Path::new(program).is_file();
     }
-    crate::tool::on_path(program).is_some()
+    crate::os::on_path(program).is_some()
 }
 
 fn carriage_return(name: &str) -> Vec<String> {

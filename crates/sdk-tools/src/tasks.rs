@@ -41,7 +41,7 @@ fn box_each<'a, T>(
 }
 
 /// Runs `work` to its end on a new thread, because the caller may or may not be inside a runtime.
-pub(crate) fn block_on_own_thread<T: Send>(
+pub fn block_on_own_thread<T: Send>(
     work: impl AsyncFnOnce() -> banquet_sdk::Result<T> + Send,
 ) -> banquet_sdk::Result<T> {
     let run = || {

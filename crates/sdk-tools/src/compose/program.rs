@@ -13,7 +13,7 @@ use super::inputs::{find_only_value, list_assignments};
 use super::model::entries;
 use super::project::Project;
 use crate::files::locate;
-use crate::tool::on_path;
+use crate::os::on_path;
 use crate::{Gather, Secrets, process};
 
 /// Time limit of a call that needs no engine. `include` may fetch a repository.

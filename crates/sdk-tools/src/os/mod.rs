@@ -11,6 +11,7 @@ mod names;
 mod networks;
 #[doc(hidden)]
 pub mod ports;
+mod programs;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
@@ -24,8 +25,11 @@ use banquet_sdk::{Error, Result};
 pub(crate) use names::LocalNames;
 pub use names::{file_name_key, portable_mode, slashed, split_drive, split_paths};
 pub use networks::{Network, networks};
+pub use programs::{on_given_path, on_path};
 #[cfg(target_os = "linux")]
-pub(crate) use unix::namespace::{cover_file, enter_new_network_namespace};
+pub(crate) use unix::namespace::cover_file;
+#[cfg(target_os = "linux")]
+pub use unix::namespace::enter_new_network_namespace;
 #[cfg(target_os = "linux")]
 pub(crate) use unix::redirect::with_redirections;
 #[cfg(unix)]
@@ -96,7 +100,7 @@ pub fn find_shell_problem(line: &str) -> Option<&'static str> {
 }
 
 /// The operator in the user's `line` before which the shell of [`shell`] loses a failure, even with
-/// [`stop_locally_on_error`](crate::shell::stop_locally_on_error).
+/// `shell::stop_locally_on_error`.
 pub fn find_lossy_operator(line: &str) -> Option<char> {
     IS_WINDOWS.then(|| cmd::find_lossy_operator(line)).flatten()
 }

@@ -22,7 +22,7 @@ use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
 use crate::os;
 use crate::shell::unlisted;
-pub(crate) use output::Progress;
+pub use output::Progress;
 use output::{left_behind, pump};
 
 /// The variables of this process that are valid UTF-8.
@@ -108,7 +108,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
 }
 
 /// A program that is missing or not executable stays so, and a second run cannot help.
-pub(crate) fn start_error(program: &str, error: &io::Error) -> Error {
+pub fn start_error(program: &str, error: &io::Error) -> Error {
     let message = format!("start {program}: {error}");
     match error.kind() {
         io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Error::unsupported(message),
@@ -117,7 +117,7 @@ pub(crate) fn start_error(program: &str, error: &io::Error) -> Error {
 }
 
 /// Waits for a command while `working` serves its pipes, but not for processes that outlive it.
-pub(crate) async fn finish(
+pub async fn finish(
     Started { mut child, bond }: Started,
     working: impl Future<Output = Result<()>>,
     progress: &[Progress; 2],

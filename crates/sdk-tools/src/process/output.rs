@@ -18,7 +18,7 @@ const REST: u64 = 1 << 20;
 
 /// How far a pump is.
 #[derive(Debug, Default)]
-pub(crate) struct Progress {
+pub struct Progress {
     /// It waits for the pipe, not for the output.
     idle: AtomicBool,
     read: AtomicU64,
@@ -26,7 +26,7 @@ pub(crate) struct Progress {
 
 impl Progress {
     /// Reads the next bytes of `pipe`. They are empty at its end.
-    pub(crate) async fn read_piece(
+    pub async fn read_piece(
         &self,
         pipe: &mut (impl AsyncRead + Unpin),
     ) -> std::io::Result<Vec<u8>> {
@@ -39,7 +39,7 @@ impl Progress {
     }
 
     /// Notes that nothing more is read.
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         self.idle.store(true, Relaxed);
     }
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 use banquet_sdk::{Error, Result};
 use tokio::process::Command;
 
+use crate::os::on_path;
 use crate::tasks::block_on_own_thread;
-use crate::tool::on_path;
 use crate::{os, process};
 
 /// A partial clone and large files in LFS need the network.

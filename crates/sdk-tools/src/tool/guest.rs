@@ -186,7 +186,7 @@ mod tests {
     use std::process::{Command, Output};
 
     use super::PACKAGES;
-    use crate::tool::on_path;
+    use crate::os::on_path;
 
     /// Runs `fetch` in `directory`, on a machine whose only download tool is `tool`.
     fn fetch_with(tool: &str, url: &str, directory: &std::path::Path) -> Output {

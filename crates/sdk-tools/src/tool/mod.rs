@@ -15,9 +15,7 @@ mod workstation;
 pub use environment::{text_variables, variables};
 pub use failure::{exit_error, indent_lines, shorten_line, tool_exit_error};
 pub use guest::{Guest, PACKAGES};
-pub use paths::{
-    doctor, is_executable, lookup, needs, on_given_path, on_path, optional_directory, required,
-};
+pub use paths::{doctor, lookup, needs, optional_directory, required};
 pub use settings::Base;
 pub use stage::Stage;
 pub use sudo::{Sudo, prefixed};
@@ -25,3 +23,5 @@ pub use transfer::download;
 use transfer::upload;
 pub use watch::{Tail, Watch, plain};
 pub use workstation::{file_name, list_directory, local_path, pause, read_json, run_locally};
+
+pub use crate::os::{is_executable, on_given_path, on_path};

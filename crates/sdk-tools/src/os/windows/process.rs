@@ -111,7 +111,11 @@ pub fn program_name(file_name: &str) -> &str {
 
 /// Whether [`command`] can run `file`.
 pub fn is_executable(file: &Path) -> bool {
-    let name = crate::tool::file_name(file);
+    let name = file
+        .file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned();
     file.is_file() && (program_name(&name) != name || interpreter_of(file).is_some())
 }
 
