@@ -40,7 +40,7 @@ pub(in crate::run) fn gather_from_files(
         if !file.is_file() || !seen.insert(file.clone()) {
             continue;
         }
-        let content = text::read_lossy(&file, LARGEST_FILE).unwrap_or_default();
+        let content = read(&file).unwrap_or_default();
         let is_env_file = has_env_name(&file);
         for (name, value) in dotenv::parse(&content, &|name| std::env::var(name).ok()) {
             if is_env_file || is_constant(&name, &value) {
@@ -60,9 +60,14 @@ pub(in crate::run) fn gather_from_files(
 
 /// Searches one file, if it can be read.
 pub(super) fn gather_from_file(found: &mut Gather, file: &Path) {
-    if let Ok(content) = text::read_lossy(file, LARGEST_FILE) {
+    if let Ok(content) = read(file) {
         found.file(file, &content);
     }
+}
+
+/// NULs are removed, because a terminal shows a secret in UTF-16 even if no byte order mark announces it.
+fn read(file: &Path) -> std::io::Result<String> {
+    Ok(text::read_lossy(file, LARGEST_FILE)?.replace('\0', ""))
 }
 
 fn list_paths(text: &str) -> impl Iterator<Item = &str> {
@@ -120,6 +125,17 @@ fn is_constant(name: &str, value: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn reads_an_env_file_in_utf16_without_a_mark() {
+        let root = tempfile::tempdir().unwrap();
+        let units = "DB_PASSWORD=in-dotenv\r\n".encode_utf16();
+        let bytes: Vec<u8> = units.flat_map(u16::to_le_bytes).collect();
+        std::fs::write(root.path().join(".env"), bytes).unwrap();
+        let mut found = Gather::default();
+        gather_from_files(&mut found, &["cat .env"], root.path(), root.path());
+        assert_eq!(Secrets::of(found).mask("in-dotenv"), "******");
+    }
 
     #[test]
     fn follows_a_script_to_its_files_and_ignores_code() {
