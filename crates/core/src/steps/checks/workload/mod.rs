@@ -3,7 +3,6 @@
 
 mod check;
 mod client;
-mod decoder;
 mod durability;
 mod pace;
 mod reader;

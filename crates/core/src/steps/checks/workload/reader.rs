@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use banquet_history::{Entry, History, Operation, Outcome};
 use banquet_sdk::{Line, Output, Stream};
-use banquet_sdk_tools::private;
 use banquet_sdk_tools::process::{LineSplitter, MAX_LINE};
+use banquet_sdk_tools::{escapes, private};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
-use super::decoder::remove_decoration;
 use super::recovery::Recovery;
 use crate::event::Sample;
 use crate::step::*;
@@ -49,6 +48,23 @@ pub(super) struct Reader<'a> {
     pub recovery: Recovery<'a>,
     /// Set while the steps wait for the first acknowledgement.
     start_deadline: Option<Instant>,
+}
+
+/// Removes a byte order mark, and the colours of a line that may be an operation.
+fn remove_decoration(line: &mut String) {
+    line.drain(..line.len() - line.trim_start_matches('\u{FEFF}').len());
+    if line.contains('\x1b') {
+        let without_colours = escapes::shown(line);
+        if History::takes(&without_colours) || has_operation_type(&without_colours) {
+            *line = without_colours;
+        }
+    }
+}
+
+/// Colours must not hide an operation behind other text.
+fn has_operation_type(line: &str) -> bool {
+    let mut words = line.split(|letter: char| !letter.is_alphanumeric());
+    words.any(|word| word.eq_ignore_ascii_case("invoke") || word.eq_ignore_ascii_case("ok"))
 }
 
 fn unwritten(error: impl std::fmt::Display) -> Failure {
