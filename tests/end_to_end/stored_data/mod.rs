@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::support::{Project, needs};
 
-const REFUSAL: &str = "it has format 2, and the newest format that this kitchen knows is 1";
+const REFUSAL: &str = "it has format 99, and the newest format that this kitchen knows is";
 
 const CLUSTER: &str = "\
 driver: dummy
@@ -55,13 +55,11 @@ fn stored_file(project: &Project, name: &str) -> String {
     path.to_str().unwrap().to_owned()
 }
 
-/// Raises the version of a stored file to 2, and returns its new content.
+/// Raises the version of a stored file to 99, and returns its new content.
 fn make_newer(project: &Project, path: &str) -> String {
     let old = project.read(path);
-    let new = old
-        .replacen("format: 1", "format: 2", 1)
-        .replacen("\"format\":1", "\"format\":2", 1)
-        .replacen("\"record\":1", "\"record\":2", 1);
+    let version = regex::Regex::new(r#"(format: |"format":|"record":)\d+"#).unwrap();
+    let new = version.replace(&old, "${1}99").into_owned();
     assert_ne!(new, old, "{path} has no version");
     project.write(path, &new);
     new
@@ -208,7 +206,7 @@ fn newer_snapshot_is_named_and_kept() {
     let project = Project::new().file("kitchen.yml", CLUSTER);
     project.kitchen("create").succeeds();
     let path = ".kitchen/snapshots/shop-p/0123456789abcdef/snapshot.json";
-    let newer = r#"{"format":2,"name":"first","members":{}}"#;
+    let newer = r#"{"format":99,"name":"first","members":{}}"#;
     project.write(path, newer);
     assert_refusal(&project, "restore shop-p first", path, false);
     for command in ["snapshot list", "gc --yes --all", "destroy --snapshots"] {

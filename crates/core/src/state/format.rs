@@ -175,7 +175,7 @@ mod tests {
             ("---\r\nformat: 2 # new\r\nsteps: [cut", "2"),
             ("---\n:format: \"3\"\n", "3"),
         ] {
-            let error = Format::CLUSTER.check_text(text).unwrap_err();
+            let error = Format::REUSE.check_text(text).unwrap_err();
             assert_eq!((error.found.as_str(), error.known), (found, 1), "{text}");
         }
     }

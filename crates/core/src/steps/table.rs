@@ -12,7 +12,7 @@ use super::{blocks, checks, faults, lifecycle};
 use crate::config::Map;
 use crate::matrix::steps::declare::Parser;
 use crate::matrix::{Action, OwnFault};
-use crate::step::entry::Entry;
+use crate::step::entry::{Entry, FaultReaders};
 use crate::step::{Block, Declare, Fault, Form, StepNode};
 
 const FOLDERS: &[&[Entry]] = &[
@@ -42,11 +42,11 @@ const fn phase(word: &'static str) -> Form {
     }
 }
 
-pub(super) fn entries() -> impl Iterator<Item = &'static Entry> + Clone {
+fn entries() -> impl Iterator<Item = &'static Entry> + Clone {
     FOLDERS.iter().copied().flatten()
 }
 
-pub(super) fn find(word: &str) -> Option<&'static Entry> {
+fn find(word: &str) -> Option<&'static Entry> {
     entries().find(|entry| entry.form.word == word)
 }
 
@@ -88,6 +88,10 @@ impl Form {
 
     pub(crate) fn parser(&self) -> Option<Parser> {
         Some(find(self.word)?.parser)
+    }
+
+    pub(super) fn fault_readers(&self) -> Option<FaultReaders> {
+        find(self.word)?.fault
     }
 }
 

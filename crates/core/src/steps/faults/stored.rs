@@ -9,7 +9,6 @@ use super::process::Signal;
 use crate::state::{Broken, StoredFault};
 use crate::step::entry::read_stored;
 use crate::step::*;
-use crate::steps::table;
 
 /// A fault inside of another value.
 #[derive(Serialize, Deserialize)]
@@ -39,7 +38,7 @@ fn read_fault(kind: &str, keys: &Value) -> Option<Box<dyn Fault>> {
     match kind {
         Signal::KIND => read_stored::<Signal>(keys),
         Narrowed::KIND => read_stored::<Narrowed>(keys),
-        _ => (table::find(kind)?.fault?.from_record)(keys),
+        _ => (Form::named(kind)?.fault_readers()?.from_record)(keys),
     }
 }
 

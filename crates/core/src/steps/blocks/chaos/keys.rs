@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::schedule::Chaos;
 use crate::matrix::steps::sides::split_groups;
 use crate::step::*;
-use crate::steps::table;
 
 /// Longest schedule of `chaos`. A week with one fault a second fits.
 const MAX_CHAOS_FAULTS: u128 = 1_000_000;
@@ -131,7 +130,7 @@ fn read_fault(
         .filter(|it| it.1.contains(['|', '>']))
         .unwrap_or((text, ""));
     if let Some(form) = Form::of_line(word, chaos.own_faults)
-        && let Some(readers) = table::find(form.word).and_then(|entry| entry.fault)
+        && let Some(readers) = form.fault_readers()
     {
         fields.declare(form.declared_keys);
         let fault = (readers.from_file)(
