@@ -9,7 +9,7 @@ use banquet_core::Session;
 use banquet_core::config::Report as Settings;
 use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{self, Command, Plan};
-use banquet_core::record::{Inbox, Keep, Runs, StepWords, StopRequest};
+use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
 use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary};
 use banquet_core::state::unique_id;
 use banquet_sdk::names::RunId;
@@ -237,7 +237,6 @@ impl Run {
             compose: compose_screen(&self.plan, session),
             is_gate: self.options.gate,
             folds_steps: self.folds_steps,
-            words: StepWords::from_plan(&self.plan),
         };
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);

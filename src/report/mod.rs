@@ -19,7 +19,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use banquet_core::record::{Keep, Runs, StepWords, Writer, late_secrets};
+use banquet_core::record::{self, Keep, Runs, Writer, late_secrets};
 use banquet_core::run::{Cause, Event, EventKind};
 use banquet_core::verdict::Verdict;
 use banquet_core::verdict::progress::Progress;
@@ -102,7 +102,6 @@ pub struct Report {
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
     pub(crate) has_separate_streams: bool,
     pub(crate) is_gate: bool,
-    pub(crate) words: StepWords,
     /// The secrets of the run, and the number of their forms when it began.
     pub(crate) secrets: Option<(Secrets, usize)>,
     screen: Screen,
@@ -146,7 +145,6 @@ impl Report {
             options: options.clone(),
             has_separate_streams: false,
             is_gate: false,
-            words: StepWords::default(),
             secrets: None,
             screen: match options.style {
                 Style::Lines => Screen::Lines,
@@ -185,10 +183,8 @@ impl Report {
         self.record(event);
         if let Screen::Json = self.screen {
             let reported = match self.options.ci.server {
-                ci::Server::None => self.words.write_line(event, &mut self.out),
-                _ => self
-                    .words
-                    .write_line(event, &mut ci::Guard::new(&mut self.out, ci::Content::Json)),
+                ci::Server::None => record::line(event, &mut self.out),
+                _ => record::line(event, &mut ci::Guard::new(&mut self.out, ci::Content::Json)),
             };
             self.heard(reported);
         }
@@ -340,7 +336,7 @@ impl Report {
             (&event.kind, &self.options.runs)
         {
             match runs.begin(run, version, event.at, keep) {
-                Ok(writer) => self.record.insert(writer).words = self.words.clone(),
+                Ok(writer) => self.record = Some(writer),
                 Err(error) => no_record(&mut self.err, &error),
             }
         }
@@ -380,8 +376,8 @@ impl Report {
         let mut reported = None;
         let late = self.late_secrets();
         if let Some(record) = &mut self.record {
-            let json = verdict.to_json(&self.words, false);
-            if let Err(error) = json.and_then(|json| record.verdict(json.as_bytes())) {
+            let json = serde_json::to_vec(&verdict).map_err(io::Error::from);
+            if let Err(error) = json.and_then(|json| record.verdict(&json)) {
                 no_record(&mut self.err, &error);
             }
             if let Some((secrets, directory)) = late.as_ref().zip(record.path().parent())
@@ -403,7 +399,6 @@ impl Report {
         let mut reported = reported.unwrap_or_else(|| {
             Replay::without_record(verdict, self.progress.clone(), &self.options.program)
         });
-        reported.words = std::mem::take(&mut self.words);
         for (format, path) in std::mem::take(&mut self.options.files) {
             reported.link_from(format, Some(&path));
             let written = reported

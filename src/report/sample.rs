@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use banquet_core::matrix::ActionKind;
-use banquet_core::matrix::actions::Effect;
+use banquet_core::matrix::{Effect, Form};
 use banquet_core::run::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
@@ -34,20 +33,21 @@ pub fn failure(cause: Cause, message: &str) -> Failure {
 }
 
 /// The action of this word; a step that is called otherwise is taken for a block.
-fn action(word: &str) -> ActionKind {
-    serde_json::from_value(word.into()).unwrap_or(ActionKind::Steps)
+fn action(word: &str) -> String {
+    Form::named(word).map_or("steps", |form| form.word).into()
 }
 
 /// A step as the file has it; `member` may be empty.
 pub fn planned(step: &[usize], title: &str, word: &str, member: &str) -> Planned {
     let action = action(word);
     Planned {
+        word: action.clone(),
         expects_failure: false,
         step: step.into(),
         title: title.into(),
         case: title.into(),
+        checks: Form::named(&action).is_some_and(|form| form.effect == Effect::Checks),
         action,
-        checks: action.form().effect == Effect::Checks,
         instance: (!member.is_empty()).then(|| member.into()),
     }
 }

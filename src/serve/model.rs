@@ -1,6 +1,6 @@
 //! The bodies of the API. Their comments become the descriptions in `/openapi.json`.
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 use banquet_core::plan::Command;
 use banquet_core::record::Provenance;
 use banquet_core::state::{Broken, Impact};

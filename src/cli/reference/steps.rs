@@ -1,7 +1,6 @@
 //! The reference of steps: its parts in order, for every form in which it is shown.
 
-use banquet_core::matrix::actions::Form;
-use banquet_core::matrix::schema;
+use banquet_core::matrix::{Form, schema};
 
 use super::key::{self, Key};
 

@@ -97,7 +97,7 @@ fn the_index_of_plugins_has_all_of_them() {
 #[test]
 fn the_reference_of_steps_has_every_action_and_every_key() {
     let text = steps();
-    for form in banquet_core::matrix::actions::Form::all() {
+    for form in banquet_core::matrix::Form::all() {
         assert!(
             text.contains(&format!("\n{}\n", form.usage)),
             "{}",

@@ -2,8 +2,7 @@
 
 use std::fmt::Write;
 
-use banquet_core::matrix::actions::{Effect, Form};
-use banquet_core::matrix::{WarningCode, schema};
+use banquet_core::matrix::{Effect, Form, WarningCode, schema};
 use banquet_core::registry::Registry;
 
 use super::excerpts::Excerpts;

@@ -7,7 +7,6 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use banquet_core::config;
-use banquet_core::record::StepWords;
 use banquet_core::run::{Cause, Event};
 use banquet_sdk_tools::os::terminal::{InputMode, are_streams_separate};
 use tokio::runtime::Handle;
@@ -103,7 +102,6 @@ pub struct RunDetails {
     pub compose: Option<ComposeScreen>,
     pub is_gate: bool,
     pub folds_steps: bool,
-    pub words: StepWords,
 }
 
 /// Reports events on `out` until their sender is gone; gives the most important cause of what failed.
@@ -125,7 +123,6 @@ pub fn show(
             .compose
             .filter(|_| options.level > crate::report::Level::Debug);
         report.is_gate = details.is_gate;
-        report.words = details.words;
         report.secrets = Some((secrets, known_at_start));
         if details.folds_steps {
             report.fold_steps();

@@ -101,13 +101,7 @@ impl Replay {
                 )
             }
             Format::Junit => junit(&self.verdict, &self.outputs, &self.link_base),
-            Format::Json => {
-                let mut words = self.words.clone();
-                if let Some(record) = &self.path {
-                    words.read(record)?;
-                }
-                Ok(self.verdict.to_json(&words, true)? + "\n")
-            }
+            Format::Json => Ok(serde_json::to_string_pretty(&self.verdict)? + "\n"),
             Format::Tap => Ok(tap(&self.verdict)),
             Format::Html => html(self, self.path.as_deref()),
         }

@@ -80,7 +80,7 @@ impl Renderer {
                 self.tests.remove(place);
                 self.acting
                     .extend(place.step.is_empty().then(|| place.clone()));
-                self.action_started(progress, place, action.word())
+                self.action_started(progress, place, action)
             }
             EventKind::ActionRetried {
                 place,
@@ -95,7 +95,7 @@ impl Renderer {
                 duration,
             } => {
                 self.acting.remove(place);
-                self.action_finished(progress, place, action.word(), outcome, *duration)
+                self.action_finished(progress, place, action, outcome, *duration)
             }
             EventKind::TestFinished { place, case } => self.test_finished(progress, place, case),
             EventKind::FaultSet {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 pub use banquet_core::verdict::text::{
     AS_EXPECTED, count_of, doing, left_out, named, path, reused,
 };

@@ -37,7 +37,7 @@ impl Structured {
                 let mut fields = Vec::with_capacity(256);
                 field(&mut fields, "suite", suite);
                 field(&mut fields, "platform", platform);
-                field(&mut fields, "action", action.word());
+                field(&mut fields, "action", action);
                 field(&mut fields, "action_id", action_id);
                 field(&mut fields, "instance_session_id", session);
                 let instance = place.instance.as_ref().unwrap_or(&place.subject);
@@ -100,7 +100,6 @@ fn field(out: &mut Vec<u8>, name: &str, value: &(impl Serialize + ?Sized)) {
 
 #[cfg(test)]
 mod tests {
-    use banquet_core::matrix::ActionKind;
     use banquet_sdk::names::RunId;
     use jiff::Timestamp;
 
@@ -138,7 +137,7 @@ mod tests {
                 place,
                 suite: "web1".into(),
                 platform: "centos-7".into(),
-                action: ActionKind::Converge,
+                action: "converge".into(),
                 action_id: "a-1".into(),
                 session: "s-1".into(),
             },

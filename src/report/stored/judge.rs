@@ -6,7 +6,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use banquet_core::event::{Event, EventKind, Outcome};
-use banquet_core::record::{self, StepWords};
+use banquet_core::record;
 use banquet_core::timeline;
 use banquet_core::verdict::stored::Rejudged;
 
@@ -19,8 +19,6 @@ pub(crate) fn write_judged(
         record.with_file_name(timeline::FILE_NAME),
         copy.with_file_name(timeline::FILE_NAME),
     )?;
-    let mut words = StepWords::default();
-    words.read(record)?;
     let mut file = BufWriter::new(File::create(copy)?);
     let mut editor = Editor {
         results,
@@ -31,7 +29,7 @@ pub(crate) fn write_judged(
     record::read(record, |Event { at, kind }| {
         for kind in editor.edit(kind) {
             if written.is_ok() {
-                written = words.write_line(&Event { at, kind }, &mut file);
+                written = record::line(&Event { at, kind }, &mut file);
             }
         }
     })?;

@@ -4,7 +4,7 @@ use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use banquet_core::event::EventKind;
-use banquet_core::record::{self, Ending, Provenance, StepWords};
+use banquet_core::record::{self, Ending, Provenance};
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 
@@ -28,8 +28,6 @@ pub struct Replay {
     /// On a server, what precedes the name of a collected file in its URL.
     pub(crate) file_url: Option<String>,
     pub(crate) tested: Option<Provenance>,
-    /// Needed only if the run has no record to read them from.
-    pub(crate) words: StepWords,
 }
 
 impl Replay {
@@ -44,7 +42,6 @@ impl Replay {
             program: program.into(),
             link_base: PathBuf::new(),
             file_url: None,
-            words: StepWords::default(),
             tested: None,
         }
     }
@@ -83,7 +80,6 @@ impl Replay {
             program: "kitchen".into(),
             link_base: std::env::current_dir().unwrap_or_default(),
             file_url: None,
-            words: StepWords::default(),
             tested: Provenance::read(path),
         })
     }

@@ -50,8 +50,8 @@ impl ComposeScreen {
             EventKind::RunStarted { .. } => true,
             EventKind::ActionStarted { place, action } => {
                 self.creating
-                    .extend((action.word() == "create").then(|| place.clone()));
-                self.is_idle(place, action.word())
+                    .extend((action == "create").then(|| place.clone()));
+                self.is_idle(place, action)
             }
             EventKind::ActionFinished {
                 place,
@@ -59,16 +59,14 @@ impl ComposeScreen {
                 outcome,
                 ..
             } => {
-                let (is_idle, was_creating) = (
-                    self.is_idle(place, action.word()),
-                    self.creating.remove(place),
-                );
+                let (is_idle, was_creating) =
+                    (self.is_idle(place, action), self.creating.remove(place));
                 if let Outcome::Failed(failure) = outcome {
                     return was_creating && failure.kind == FailureKind::Consequence;
                 }
                 if was_creating {
                     self.existing.extend(place.instance.clone());
-                } else if action.word() == "destroy" {
+                } else if action == "destroy" {
                     self.existing
                         .retain(|it| Some(it) != place.instance.as_ref());
                 }

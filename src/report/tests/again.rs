@@ -1,6 +1,5 @@
 //! Runs that are shown again from their records, in every form.
 
-use banquet_core::matrix::ActionKind;
 use banquet_core::run::{Outcome, Place};
 
 use super::super::sample::{SampleRun, cluster, failure, faults, instance, place};
@@ -267,7 +266,7 @@ fn a_member_that_was_made_anew_is_flaky_in_every_form() {
     let created = |step: &[usize]| place("web", "web1", step);
     let anew = |step: &[usize]| EventKind::ActionRetried {
         place: created(step),
-        action: ActionKind::Create,
+        action: "create".into(),
         remedy: "made anew".into(),
         failure: failure(Cause::Infrastructure, "it did not come up"),
     };

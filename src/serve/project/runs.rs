@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use banquet_core::record::{Entry, MaskedCopy, Provenance, StepWords};
+use banquet_core::record::{Entry, MaskedCopy, Provenance};
 use banquet_core::verdict::{Ended, Verdict};
 use banquet_sdk::names::RunId;
 use clap::ValueEnum;
@@ -139,10 +139,7 @@ impl Project {
         let summary = self.summary(id)?;
         let verdict = self.record(id).and_then(|entry| {
             let verdict = self.verdict(&entry, entry.is_open()).ok()?;
-            let mut words = StepWords::default();
-            // The stored verdict is of use even if its record cannot be read.
-            let _ = words.read(&entry.events());
-            verdict.to_json(&words, false).ok()?.parse().ok()
+            serde_json::to_value(verdict).ok()
         });
         Ok(RunDetail { summary, verdict })
     }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 use banquet_core::verdict::{Ended, Subject, duration};
 use jiff::Timestamp;
 

@@ -1,6 +1,6 @@
 //! `kitchen help` knows the keys, and its examples pass the gate.
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 
 use super::{GATE, case, cluster, edit};
 use crate::support::{Project, needs};

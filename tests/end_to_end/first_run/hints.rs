@@ -1,7 +1,6 @@
 //! A hint leads to what the user meant.
 
-use banquet_core::matrix::WarningCode;
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::{Form, WarningCode};
 
 use crate::support::{Project, Ran};
 

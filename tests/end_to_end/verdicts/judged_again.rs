@@ -149,7 +149,7 @@ fn records_and_reports_have_the_word_of_each_step() {
     );
     project.kitchen("test").succeeds();
     let read = |name| std::fs::read_to_string(only_run(&project).join(name)).unwrap();
-    assert!(read("events.ndjson").contains(r#""word":"probe","action":"run""#));
+    assert!(read("events.ndjson").contains(r#""word":"probe","action":"probe""#));
     let reports = ["", "--judge", "--merge ."]
         .map(|option| project.kitchen(&format!("report -f json {option}")).out);
     for text in reports.into_iter().chain([read("verdict.json")]) {
@@ -161,7 +161,11 @@ fn records_and_reports_have_the_word_of_each_step() {
             .collect();
         assert_eq!(
             words,
-            json!([["converge", "converge"], ["fault", "jam"], ["run", "probe"]])
+            json!([
+                ["converge", "converge"],
+                ["fault", "jam"],
+                ["probe", "probe"]
+            ])
         );
     }
 }

@@ -16,7 +16,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::matrix::{ActionKind, WeakPass};
+use crate::matrix::{WeakPass, phases};
 pub use decision::Decision;
 pub use failure::{Cause, Failure, FailureKind};
 
@@ -259,7 +259,7 @@ pub enum EventKind {
         suite: String,
         /// The instance's platform.
         platform: String,
-        action: ActionKind,
+        action: String,
         /// Id of this attempt (`last_action_id`).
         action_id: String,
         /// Id of the instance from its creation to its end (`instance_session_id`).
@@ -270,13 +270,13 @@ pub enum EventKind {
         #[serde(flatten)]
         place: Place,
         /// The action, also `gossip` and `late_gossip`.
-        action: ActionKind,
+        action: String,
     },
     /// An attempt of an action on an instance failed, and there will be another.
     ActionRetried {
         #[serde(flatten)]
         place: Place,
-        action: ActionKind,
+        action: String,
         /// What is done to the instance before it (`made anew`, `rebooted`).
         remedy: String,
         failure: Failure,
@@ -285,7 +285,7 @@ pub enum EventKind {
     ActionFinished {
         #[serde(flatten)]
         place: Place,
-        action: ActionKind,
+        action: String,
         outcome: Outcome,
         #[serde(with = "seconds")]
         #[schemars(with = "f64")]
@@ -422,7 +422,6 @@ pub struct RunVerdict {
 
 /// A step of a multisuite, as the plan has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(transform = describe_word)]
 pub struct Planned {
     /// Path of the step: `[2, 1]` is the first in the second block.
     pub step: Vec<usize>,
@@ -432,9 +431,11 @@ pub struct Planned {
     /// became of other steps. Records of earlier versions do not have it.
     #[serde(default)]
     pub case: String,
-    /// The nearest of a fixed list of kinds, such as `verify` or `during`. Newer steps and keys give `fault`,
-    /// `run`, `exec` or `steps`; in JSON, `word` is exact.
-    pub action: ActionKind,
+    /// The word of the step in the file. It differs from `action` only for a fault of the user, whose name it is.
+    #[serde(default)]
+    pub word: String,
+    /// The kind of step or block, such as `verify`, `probe` or `during`. It is `fault` for a fault of the user.
+    pub action: String,
     /// Whether its own end is a test: it asks something, must change nothing, or is a block that must
     /// fail.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -457,10 +458,10 @@ impl Outage {
     }
 }
 
-/// Adds the field that `record::StepWords` writes to the schema of a step.
-pub(crate) fn describe_word(schema: &mut schemars::Schema) {
-    schema.ensure_object()["properties"]["word"] = serde_json::json!({
-        "description": "The word of the step in the file, such as `kill` or `probe`. Older records lack it.",
-        "type": "string",
-    });
+/// The word for `action` in a line of progress, where gossip is a part of `create`.
+pub fn progress_word(action: &str) -> &str {
+    match action {
+        phases::GOSSIP | phases::LATE_GOSSIP => "create",
+        _ => action,
+    }
 }

@@ -7,8 +7,9 @@ use banquet_sdk::Section;
 
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
-use crate::matrix::actions::Form;
-use crate::matrix::{Instance, Kind, Plugins, find_overruled_exclusion, plugin_uses, strangers};
+use crate::matrix::{
+    Form, Instance, Kind, Plugins, find_overruled_exclusion, plugin_uses, strangers,
+};
 use crate::registry::Registry;
 use crate::run::check_hook;
 

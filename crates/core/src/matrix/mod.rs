@@ -1,7 +1,6 @@
 //! Configuration to instances and clusters: who there is, under which names, with which settings.
 //! Pure data; called by the plan and the command line, calls the configuration and the parsers of steps.
 
-pub mod actions;
 mod build;
 pub mod duration;
 mod keeping;
@@ -25,7 +24,6 @@ pub(crate) mod values;
 
 pub(crate) use keeping::Limits;
 pub use keeping::{Keeping, snapshot_name};
-pub use model::action::ActionKind;
 pub use model::by_suite::BySuite;
 pub use model::choice::{Choice, Share};
 pub use model::cluster::{Cluster, Matrix};
@@ -47,4 +45,5 @@ pub use plugins::{NoPlugins, Plugins};
 pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};
 pub(crate) use single_step::read_single_step;
+pub use steps::form::{Effect, Form};
 pub use steps::{OPTIONS, VERDICT_OPTIONS};

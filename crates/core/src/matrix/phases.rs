@@ -2,13 +2,11 @@
 
 use banquet_sdk::Power;
 
-use crate::matrix::ActionKind;
-
-pub(crate) const GOSSIP: ActionKind = ActionKind::Gossip;
-pub(crate) const LATE_GOSSIP: ActionKind = ActionKind::LateGossip;
-pub(crate) const SNAPSHOT: ActionKind = ActionKind::Snapshot;
-pub(crate) const RESTORE: ActionKind = ActionKind::Restore;
-pub(crate) const HEAL: ActionKind = ActionKind::Heal;
+pub(crate) const GOSSIP: &str = "gossip";
+pub(crate) const LATE_GOSSIP: &str = "late_gossip";
+pub(crate) const SNAPSHOT: &str = "snapshot";
+pub(crate) const RESTORE: &str = "restore";
+pub(crate) const HEAL: &str = "heal";
 
 pub(crate) fn power_word(power: Power) -> &'static str {
     match power {

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::task::Subject;
 use super::{Obstacle, Strays};
-use crate::matrix::actions::Form;
+use crate::matrix::Form;
 use crate::state::{ClusterRecord, Project};
 
 /// What `.kitchen/` says about the subjects of a plan.

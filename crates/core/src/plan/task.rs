@@ -56,21 +56,6 @@ pub struct Plan {
     pub tasks: Vec<Task>,
 }
 
-impl crate::record::StepWords {
-    pub fn from_plan(plan: &Plan) -> Self {
-        let mut all = Self::default();
-        for task in &plan.tasks {
-            let words = all.0.entry(task.subject.name().into()).or_default();
-            if let Subject::Cluster(cluster) = &task.subject {
-                cluster.visit_nodes(&mut |path, node| {
-                    words.insert(path.to_vec(), node.word().into());
-                });
-            }
-        }
-        all
-    }
-}
-
 /// The work on one subject: its items run one after another.
 #[derive(Clone, Debug)]
 pub struct Task {

@@ -16,7 +16,6 @@ mod printed;
 mod provenance;
 mod reader;
 mod store;
-mod words;
 mod writer;
 
 #[cfg(test)]
@@ -36,9 +35,6 @@ pub use printed::line;
 pub use provenance::Provenance;
 pub use reader::{Ending, check_format, read};
 pub use store::{Entry, Keep, NoRun, Runs};
-#[doc(hidden)]
-pub use words::StepWords;
-pub(crate) use words::insert_words;
 pub use writer::Writer;
 
 /// Version of the form of a record. It changes when an old reader would misunderstand a new

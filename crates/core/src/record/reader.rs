@@ -118,7 +118,8 @@ pub fn read(path: &Path, mut take: impl FnMut(Event)) -> io::Result<Ending> {
             (None, None) => serde_json::from_str::<Event>(line).ok(),
         };
         match event {
-            Some(event) => {
+            Some(mut event) => {
+                legacy::add_missing_words(&mut event.kind);
                 ending.finished |= matches!(event.kind, EventKind::RunFinished { .. });
                 take(event);
             }
@@ -133,7 +134,7 @@ pub fn read(path: &Path, mut take: impl FnMut(Event)) -> io::Result<Ending> {
 }
 
 /// Calls `take` with each line that is not empty.
-pub(super) fn for_each_line(path: &Path, mut take: impl FnMut(&str)) -> io::Result<()> {
+fn for_each_line(path: &Path, mut take: impl FnMut(&str)) -> io::Result<()> {
     let joined = Joined::of(files(path));
     let mut file = BufReader::with_capacity(256 << 10, joined);
     let mut line = Vec::new();

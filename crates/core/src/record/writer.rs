@@ -8,7 +8,6 @@ use banquet_sdk_tools::private;
 use jiff::{SignedDuration, Timestamp};
 
 use super::joined::Joined;
-use super::words::StepWords;
 use super::{EVENTS, Header, VERDICT, parts};
 use crate::event::{Event, EventKind};
 
@@ -37,8 +36,6 @@ pub struct Writer {
     /// Whether something waits that must be there after a crash.
     urgent: bool,
     flushed: Timestamp,
-    #[doc(hidden)]
-    pub words: StepWords,
 }
 
 impl Writer {
@@ -65,7 +62,6 @@ impl Writer {
             line: Vec::new(),
             urgent: false,
             flushed: header.at,
-            words: StepWords::default(),
         };
         serde_json::to_writer(&mut writer.file, header)?;
         writer.file.write_all(b"\n")?;
@@ -136,7 +132,7 @@ impl Writer {
 
     fn write(&mut self, event: &Event) -> io::Result<()> {
         self.line.clear();
-        self.words.write_line(event, &mut self.line)?;
+        super::printed::line(event, &mut self.line)?;
         self.file.write_all(&self.line)?;
         self.length += self.line.len() as u64;
         if self.length < parts::FULL {

@@ -3,8 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::matrix::actions::Effect;
-use crate::matrix::{Kind, Step, StepNode};
+use crate::matrix::{Effect, Kind, Step, StepNode};
 use crate::plan::{Item, Task, title};
 
 /// The creation, a numbered step, or an action of an instance outside of clusters.

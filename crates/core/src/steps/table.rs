@@ -11,7 +11,7 @@ use super::lifecycle::{converge, create, destroy, setup, sleep, verify};
 use super::{blocks, checks, faults, lifecycle};
 use crate::config::Map;
 use crate::matrix::steps::declare::Parser;
-use crate::matrix::{Action, OwnFault};
+use crate::matrix::{Action, OwnFault, phases};
 use crate::step::entry::{Entry, FaultReaders};
 use crate::step::{Block, Declare, Fault, Form, StepNode};
 
@@ -25,7 +25,7 @@ const FOLDERS: &[&[Entry]] = &[
 ];
 
 /// Parts of the creation of a cluster, which a file cannot have as steps.
-static PHASES: [Form; 2] = [phase("gossip"), phase("late_gossip")];
+static PHASES: [Form; 2] = [phase(phases::GOSSIP), phase(phases::LATE_GOSSIP)];
 
 /// A user's fault cannot have one of these names. It replaces any other step of its name, so that a new
 /// step breaks no file.

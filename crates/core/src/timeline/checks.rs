@@ -112,6 +112,6 @@ pub enum Fact {
 
 fn read_observer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<&'static str, D::Error> {
     let word = String::deserialize(deserializer)?;
-    let form = crate::matrix::actions::Form::named(&word);
+    let form = crate::matrix::Form::named(&word);
     Ok(form.ok_or_else(|| D::Error::custom("unknown step"))?.word)
 }

@@ -11,7 +11,7 @@ use super::case::{Case, Kind};
 use super::lasting::lasting;
 use super::part::{Ended, Part, Test};
 use super::text::named;
-use crate::matrix::actions::Form;
+use crate::matrix::Form;
 
 /// The case of all steps that neither check nor converge: faults, pauses, blocks.
 pub const OTHERS: &str = "other steps";

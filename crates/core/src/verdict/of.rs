@@ -12,26 +12,9 @@ use super::part::{Ended, Part, Test, seconds};
 use super::progress::{self, Done, Progress, Running};
 use super::text::{left_out, reused};
 use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
-use crate::matrix::actions::Form;
+use crate::matrix::Form;
 
 impl Verdict {
-    /// Its JSON, in which each part also has its `word`.
-    #[doc(hidden)]
-    pub fn to_json(&self, words: &record::StepWords, is_indented: bool) -> std::io::Result<String> {
-        let json = if is_indented {
-            serde_json::to_string_pretty(self)?
-        } else {
-            serde_json::to_string(self)?
-        };
-        let words = self.subjects.iter().flat_map(|subject| {
-            subject
-                .parts
-                .iter()
-                .map(|part| words.find(&subject.name, &part.step, &part.action))
-        });
-        record::insert_words(&json, words)
-    }
-
     /// Of what is known so far.
     pub fn of(progress: &Progress) -> Self {
         let run = &progress.run;
@@ -80,6 +63,9 @@ impl Subject {
             .collect();
         for part in &mut parts {
             part.action = subject.action(&part.step, &part.title).to_owned();
+            let planned = subject.find_planned(&part.step);
+            part.word
+                .clone_from(planned.map_or(&part.action, |step| &step.word));
             // A test that has requested steps is not a block: it has a result of its own.
             part.block = blocks.contains(&part.step) && !subject.can_request_steps(&part.step);
         }
@@ -168,7 +154,7 @@ fn not_run(subject: &progress::Subject, parts: &[Part]) -> Vec<Part> {
         .collect();
     let rest = subject.planned.iter().filter(|planned| {
         items.contains(planned.step[0].to_string().as_str())
-            && (whole || planned.step.len() == 1 || planned.action.word() == subject.command)
+            && (whole || planned.step.len() == 1 || planned.action == subject.command)
             && !reached.contains(&planned.step[..])
             && !rolled.iter().any(|it| planned.step.starts_with(&it.step))
     });
@@ -185,7 +171,8 @@ fn not_run(subject: &progress::Subject, parts: &[Part]) -> Vec<Part> {
             step: planned.step.clone(),
             block: blocks.contains(&planned.step[..]),
             title: planned.title.clone(),
-            action: planned.action.word().into(),
+            word: planned.word.clone(),
+            action: planned.action.clone(),
             instance: planned.instance.clone(),
             result: Ended::NotRun,
             ..Part::default()

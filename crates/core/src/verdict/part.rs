@@ -36,7 +36,6 @@ pub enum Ended {
 
 /// A step, or an action outside of steps.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[schemars(transform = crate::event::describe_word)]
 pub struct Part {
     /// Counts what the subject has begun, from 0; tests name it.
     pub number: usize,
@@ -48,8 +47,10 @@ pub struct Part {
     pub block: bool,
     /// Text or name of the step, or the action's word.
     pub title: String,
-    /// The nearest of a fixed list of kinds, such as `verify` or `during`. Newer steps and keys give `fault`,
-    /// `run`, `exec` or `steps`; in JSON, `word` is exact.
+    /// The word of the step in the file. It differs from `action` only for a fault of the user, whose name it is.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub word: String,
+    /// The kind of step or block, such as `verify`, `probe` or `during`. It is `fault` for a fault of the user.
     pub action: String,
     /// The member, where it is of one.
     #[serde(default, skip_serializing_if = "Option::is_none")]

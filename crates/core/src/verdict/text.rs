@@ -1,6 +1,6 @@
 //! Wording that the verdict and the reports share.
 
-use crate::matrix::actions::Form;
+use crate::matrix::Form;
 
 /// What an action is called while it runs, as in Test Kitchen; none for those it does not have.
 pub fn doing(action: &str) -> Option<&'static str> {

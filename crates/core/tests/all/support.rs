@@ -145,7 +145,7 @@ fn line(event: &EventKind) -> Option<String> {
             action,
             outcome,
             ..
-        } => format!("{}: {} {}", at(place), action.word(), ended(outcome)),
+        } => format!("{}: {} {}", at(place), action, ended(outcome)),
         EventKind::FaultSet { place, what, .. } => format!("{}: `{what}` in force", at(place)),
         EventKind::FaultHealed { place, what, .. } => format!("{}: `{what}` undone", at(place)),
         EventKind::TestFinished { place, case } => {

@@ -3,6 +3,7 @@
 
 use std::io::{self, Write};
 
+use banquet_core::matrix::Form;
 use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
 use jiff::Timestamp;
@@ -126,7 +127,7 @@ fn title(progress: &Progress, kind: &EventKind) -> Option<String> {
             ))
         }
         EventKind::ActionStarted { place, action } if place.step.is_empty() => {
-            let word = action.form().doing.map(|_| action.word())?;
+            let word = Form::named(action)?.doing.map(|_| action)?;
             Some(format!("{}: {word}", place.subject))
         }
         _ => None,

@@ -1,7 +1,6 @@
 //! What each member did when: a lane a member over one clock, faults as marks, heartbeats below.
 
-use banquet_core::matrix::ActionKind;
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict};
 use maud::{Markup, html};
 
@@ -174,11 +173,7 @@ fn bar(index: usize, part: &Part, row: usize, clock: Clock) -> Markup {
     let (place, _) = clock.place(at, at + part.seconds);
     let label = part.headline();
     let class = result_class(part.result, part.flaky);
-    // Records give all faults one action, which is not the word of any step.
-    let fault = (part.action == ActionKind::Fault.word()).then(|| ActionKind::Fault.form());
-    let group = fault
-        .or_else(|| Form::named(&part.action))
-        .map_or("other", |form| form.group);
+    let group = Form::named(&part.action).map_or("other", |form| form.group);
     html! {
         a href={ "#s" (index) "p" (part.number) }
             class={ "bar " (group) " " (class) @if part.block { " block" } }

@@ -271,11 +271,7 @@ impl Merge {
             subjects: subjects.map(|it| it.name.clone()).collect(),
             platforms,
         };
-        let mut words = record::StepWords::default();
-        for input in &self.inputs {
-            words.read(&input.path)?;
-        }
-        let mut write = |at, kind| words.write_line(&Event { at, kind }, &mut file);
+        let mut write = |at, kind| record::line(&Event { at, kind }, &mut file);
         write(start, started)?;
 
         let mut verdict = RunVerdict::default();

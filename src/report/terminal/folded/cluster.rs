@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use banquet_core::event::progress_word;
 use banquet_core::plan::and_more;
 use banquet_core::run::{Event, EventKind, Outcome, Place};
 use banquet_core::verdict::progress::Subject;
@@ -45,7 +46,7 @@ struct Entry {
 
 /// An action on all members, outside of the steps.
 struct Phase {
-    word: &'static str,
+    word: String,
     started: Timestamp,
 }
 
@@ -80,11 +81,11 @@ fn checks_idempotence(subject: &Subject, step: &[usize]) -> bool {
     let mut parts = subject
         .planned
         .iter()
-        .filter(|planned| planned.step.starts_with(step) && planned.action.word() != "concurrent")
+        .filter(|planned| planned.step.starts_with(step) && planned.action != "concurrent")
         .peekable();
     parts.peek().is_some()
         && parts.all(|planned| {
-            planned.action.word() == "converge" && planned.checks && !planned.expects_failure
+            planned.action == "converge" && planned.checks && !planned.expects_failure
         })
 }
 
@@ -154,12 +155,12 @@ impl Cluster {
         let mut shown = Vec::new();
         match &event.kind {
             EventKind::ActionStarted { action, .. } if place.step.is_empty() => {
-                let word = action.progress_word();
+                let word = progress_word(action);
                 if self.phase.as_ref().is_none_or(|phase| phase.word != word) {
                     shown = self.close();
                     self.is_cleaning &= word == "destroy";
                     self.phase = Some(Phase {
-                        word,
+                        word: word.into(),
                         started: event.at,
                     });
                 }
@@ -243,7 +244,7 @@ impl Cluster {
             [block, _] => subject
                 .planned
                 .iter()
-                .any(|planned| planned.step == [block] && planned.action.word() != "concurrent"),
+                .any(|planned| planned.step == [block] && planned.action != "concurrent"),
             _ => false,
         };
         self.add_row(place, row, is_listed);

@@ -326,7 +326,7 @@ impl<'a> Lab<'a> {
                 *task = task.with_name_suffix(&format!("{COPY_SUFFIX}{}", self.number));
             }
         }
-        let subject = shared.record.borrow_mut().new_subject(name, &plan);
+        let subject = shared.record.borrow_mut().new_subject(name);
         let mut seen = Observation {
             subject,
             trace,
@@ -396,7 +396,7 @@ impl<'a> Lab<'a> {
             EventKind::ActionStarted { action, place }
                 if place.step.is_empty() && trace.last_step.is_empty() =>
             {
-                activity.step = action.progress_word().into();
+                activity.step = crate::event::progress_word(action).into();
             }
             // A sweep and a wait for missing work say how far they are.
             EventKind::Printed {

@@ -14,8 +14,7 @@ use jiff::Timestamp;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};
 use crate::explore::results::{Exploration, Finding};
 use crate::explore::stack::Stack;
-use crate::plan::Plan;
-use crate::record::{Keep, Runs, StepWords, Writer, late_secrets};
+use crate::record::{Keep, Runs, Writer, late_secrets};
 use crate::timeline::{Entry, Timeline};
 use crate::verdict::Verdict;
 use crate::verdict::progress::Progress;
@@ -92,15 +91,12 @@ impl Record {
         Ok(record)
     }
 
-    pub fn new_subject(&mut self, name: &str, plan: &Plan) -> String {
+    pub fn new_subject(&mut self, name: &str) -> String {
         let mut subject = format!("{name}{}", self.suffix);
         let mut count = 1;
         while !self.subjects.insert(subject.clone()) {
             count += 1;
             subject = format!("{name} #{count}{}", self.suffix);
-        }
-        for words in StepWords::from_plan(plan).0.into_values() {
-            self.writer.words.0.insert(subject.clone(), words);
         }
         subject
     }
@@ -171,8 +167,8 @@ impl Record {
             duration,
         });
         self.add(EventKind::RunFinished { duration, verdict });
-        let verdict = Verdict::of(&self.progress).to_json(&self.writer.words, false)?;
-        self.writer.verdict(verdict.as_bytes())?;
+        let verdict = serde_json::to_vec(&Verdict::of(&self.progress))?;
+        self.writer.verdict(&verdict)?;
         let error = self.error.take().or(self.timeline.take_error());
         late_secrets::mask_run(&self.directory, &self.secrets)?;
         error.map_or(Ok(()), Err)

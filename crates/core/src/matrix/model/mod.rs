@@ -1,6 +1,5 @@
 //! The data of a matrix: instances, clusters and steps.
 
-pub(super) mod action;
 pub(super) mod by_suite;
 pub(super) mod choice;
 pub(super) mod cluster;

@@ -9,8 +9,7 @@ use banquet_sdk::Tests;
 use banquet_sdk_tools::lookup::shown;
 
 use super::negations::ignored_negations;
-use crate::matrix::actions::Form;
-use crate::matrix::{Action, Cluster, Instance, Kind, Step, StepNode};
+use crate::matrix::{Action, Cluster, Form, Instance, Kind, Step, StepNode};
 use crate::plan::command_text::deciding_command;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, Options};

@@ -8,8 +8,7 @@ use banquet_sdk::Origin;
 
 use crate::config::for_each_text;
 use crate::expression::{Names, exact, peers};
-use crate::matrix::actions::Form;
-use crate::matrix::{Block, Cluster, Step, StepNode, each};
+use crate::matrix::{Block, Cluster, Form, Step, StepNode, each};
 use crate::plan::{Obstacle, Task};
 
 /// Why a suite's machine is not there, as a clause.

@@ -4,8 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::{in_force, resume};
-use crate::matrix::actions::Effect;
-use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
+use crate::matrix::{Action, Block, Cluster, Effect, Instance, Part, Step, StepNode, each};
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, DestroyPolicy, Error, Options};
 use crate::plan::task::Subject;

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use banquet_sdk::Power;
 use serde::Serialize;
 
-use crate::matrix::actions::Form;
-use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
+use crate::matrix::{Action, Cluster, Form, Instance, Step, StepNode};
 use crate::plan::{DestroyPolicy, Item, Subject, Task};
 use crate::registry::Registry;
 

@@ -25,6 +25,15 @@ pub(super) fn is_first_event(line: &str) -> bool {
         .is_ok_and(|event| event["event"] == "run_started" && event.get("platforms").is_none())
 }
 
+/// Steps had no `word` before release b765bae6.
+pub(super) fn add_missing_words(kind: &mut EventKind) {
+    if let EventKind::SubjectStarted { steps, .. } = kind {
+        for step in steps.iter_mut().filter(|step| step.word.is_empty()) {
+            step.word.clone_from(&step.action);
+        }
+    }
+}
+
 /// Translates the events of one record.
 #[derive(Default)]
 pub(super) struct Translator {

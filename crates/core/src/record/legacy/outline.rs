@@ -6,8 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::event::Planned;
-use crate::matrix::actions::Effect;
-use crate::matrix::{ActionKind, instance_name};
+use crate::matrix::{Effect, Form, instance_name};
 
 /// What the events say about one cluster or instance.
 #[derive(Default)]
@@ -27,7 +26,7 @@ struct StartedStep {
     title: String,
     instance: Option<String>,
     /// What its events show it doing. The title of a step with a `name` does not say that.
-    observed: Option<ActionKind>,
+    observed: Option<&'static str>,
 }
 
 impl Outline {
@@ -60,9 +59,9 @@ impl Outline {
                 None
             }
             "action_started" => first_word_as_action(text("action"))
-                .filter(|it| !matches!(it, ActionKind::Gossip | ActionKind::LateGossip)),
+                .filter(|it| !matches!(*it, "gossip" | "late_gossip")),
             "fault_set" => first_word_as_action(text("what")),
-            "heartbeat_sampled" | "heartbeat_finished" => Some(ActionKind::Heartbeat),
+            "heartbeat_sampled" | "heartbeat_finished" => Some("heartbeat"),
             _ => None,
         };
         if let Some(step) = self.steps.get_mut(&path) {
@@ -127,17 +126,18 @@ impl Outline {
                 .peek()
                 .is_some_and(|(next, _)| next.starts_with(&path));
             let action = step.action(is_block);
-            let is_unnamed_block = is_block_kind(action) && step.title.starts_with(action.word());
+            let is_unnamed_block = is_block_kind(action) && step.title.starts_with(action);
             planned.push(Planned {
                 step: path,
                 case: if is_unnamed_block {
-                    action.word().into()
+                    action.into()
                 } else {
                     step.title.clone()
                 },
                 title: step.title,
-                action,
-                checks: action.form().effect == Effect::Checks,
+                word: action.into(),
+                action: action.into(),
+                checks: Form::named(action).is_some_and(|form| form.effect == Effect::Checks),
                 expects_failure: false,
                 instance: step.instance,
             });
@@ -147,29 +147,29 @@ impl Outline {
 }
 
 impl StartedStep {
-    fn action(&self, is_block: bool) -> ActionKind {
-        use ActionKind::{Converge, Exec, Heartbeat, Run, Steps, Verify};
-
+    fn action(&self, is_block: bool) -> &'static str {
         let titled = first_word_as_action(&self.title);
         if is_block {
-            return titled.filter(|it| is_block_kind(*it)).unwrap_or(Steps);
+            return titled.filter(|it| is_block_kind(it)).unwrap_or("steps");
         }
         // A named step that left no other events is a command or a wait. Both count as tests.
-        let command = if self.instance.is_some() { Exec } else { Run };
+        let command = if self.instance.is_some() {
+            "exec"
+        } else {
+            "run"
+        };
         match self.observed {
-            Some(certain @ (Converge | Verify | Heartbeat)) => certain,
+            Some(certain @ ("converge" | "verify" | "heartbeat")) => certain,
             observed => titled.or(observed).unwrap_or(command),
         }
     }
 }
 
-fn is_block_kind(action: ActionKind) -> bool {
-    use ActionKind::{Concurrent, During, Rolling, Steps};
-
-    matches!(action, Concurrent | During | Rolling | Steps)
+fn is_block_kind(action: &str) -> bool {
+    matches!(action, "concurrent" | "during" | "rolling" | "steps")
 }
 
-fn first_word_as_action(text: &str) -> Option<ActionKind> {
+fn first_word_as_action(text: &str) -> Option<&'static str> {
     let word = text.split([' ', ':']).next()?;
-    serde_json::from_value(word.into()).ok()
+    Form::named(word).map(|form| form.word)
 }

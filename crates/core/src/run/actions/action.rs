@@ -8,8 +8,7 @@ use futures::FutureExt;
 
 use super::hooks;
 use crate::event::{Cause, EventKind, Failure};
-use crate::matrix::actions::Form;
-use crate::matrix::{Action, Kind};
+use crate::matrix::{Action, Form, Kind};
 use crate::run::api::handles::Machine;
 use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
@@ -66,13 +65,13 @@ async fn with_events(
 ) -> Result<(), Failure> {
     let work = &adapt_to_release(job, member, work).boxed().await?;
     let place = job.place(&work.instance, scope);
-    let action = work.action.form.kind();
+    let action = work.action.form.word;
     let attempt = Attempt::on(member);
     job.send(EventKind::Attempted {
         place: place.clone(),
         suite: work.instance.suite.clone(),
         platform: work.instance.platform.clone(),
-        action,
+        action: action.into(),
         action_id: attempt.id.clone(),
         session: attempt.session.clone(),
     })

@@ -9,7 +9,7 @@ use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
 use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{ActionKind, Instance, Kind, phases};
+use crate::matrix::{Instance, Kind, phases};
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -177,12 +177,12 @@ async fn introduce(
 /// `work` between the events of an action.
 pub(crate) async fn as_phase(
     job: &Job<'_>,
-    action: ActionKind,
+    action: &str,
     instance: &Instance,
     scope: &Scope,
     work: impl Future<Output = Result<(), Failure>>,
 ) -> Result<(), Failure> {
-    let work = scope.limit(action.word(), work);
+    let work = scope.limit(action, work);
     job.report_action(job.place(instance, scope), action, work, Outcome::Failed)
         .await
 }

@@ -10,8 +10,7 @@ use serde_json::Value;
 
 use super::handles::{FaultTarget, Machine, StepContext};
 use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::StepNode;
-use crate::matrix::actions::Form;
+use crate::matrix::{Form, StepNode};
 use crate::plan::{Describe, DescribeBlock, DescribeFault};
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;

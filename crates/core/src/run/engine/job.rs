@@ -14,7 +14,7 @@ use super::outputs::Outputs;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
-use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
+use crate::matrix::{Instance, Kind, Step, StepNode};
 use crate::plan::outline::record_outline;
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
@@ -265,20 +265,20 @@ impl<'a> Job<'a> {
     pub async fn report_action(
         &self,
         place: Place,
-        action: ActionKind,
+        action: &str,
         work: impl Future<Output = Result<(), Failure>>,
         on_failure: impl FnOnce(Failure) -> Outcome,
     ) -> Result<(), Failure> {
         let started = Instant::now();
         self.send(EventKind::ActionStarted {
             place: place.clone(),
-            action,
+            action: action.into(),
         })
         .await;
         let call = Call::begin(|| {
             format!(
                 "{} of {}",
-                action.word(),
+                action,
                 place.instance.as_ref().unwrap_or(&place.subject)
             )
         });
@@ -288,7 +288,7 @@ impl<'a> Job<'a> {
         let duration = started.elapsed();
         self.send(EventKind::ActionFinished {
             place,
-            action,
+            action: action.into(),
             outcome,
             duration,
         })

@@ -5,7 +5,7 @@ use tokio::time::Instant;
 use super::job::Job;
 use super::scope::Scope;
 use crate::event::Failure;
-use crate::matrix::actions::Form;
+use crate::matrix::Form;
 use crate::run::observers::clock::micros;
 use crate::timeline::{Entry, Observed, Period};
 use crate::verdict::rules::stalls::{self, FailedAttempt};

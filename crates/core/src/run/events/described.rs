@@ -37,12 +37,12 @@ pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
 
 fn item(item: &Item) -> String {
     match item {
-        Item::Gossip(_) => phases::GOSSIP.word().into(),
+        Item::Gossip(_) => phases::GOSSIP.into(),
         Item::All { action, .. } => action.form.word.into(),
-        Item::LateGossip => phases::LATE_GOSSIP.word().into(),
-        Item::Snapshot(_) => phases::SNAPSHOT.word().into(),
-        Item::Restore(_) => phases::RESTORE.word().into(),
-        Item::Heal => phases::HEAL.word().into(),
+        Item::LateGossip => phases::LATE_GOSSIP.into(),
+        Item::Snapshot(_) => phases::SNAPSHOT.into(),
+        Item::Restore(_) => phases::RESTORE.into(),
+        Item::Heal => phases::HEAL.into(),
         Item::Step { number, .. } => number.to_string(),
     }
 }
@@ -64,16 +64,17 @@ fn planned(cluster: &Cluster) -> Vec<Planned> {
 }
 
 fn describe(cluster: &Cluster, node: &StepNode, step: &[usize]) -> Planned {
-    let (action, suite, checks) = match node {
-        StepNode::Step(step) => (step.form().kind(), step.suite.as_ref(), step.checks()),
-        StepNode::Block(block) => (block.form.kind(), None, block.options.expect_failure),
+    let (suite, checks) = match node {
+        StepNode::Step(step) => (step.suite.as_ref(), step.checks()),
+        StepNode::Block(block) => (None, block.options.expect_failure),
     };
     let member = suite.and_then(|suite| cluster.member(suite));
     Planned {
         step: step.to_vec(),
         title: title(node),
         case: case(node),
-        action,
+        word: node.word().into(),
+        action: node.form().word.into(),
         checks,
         expects_failure: node.options().expect_failure,
         instance: member.map(|member| member.name.clone()),

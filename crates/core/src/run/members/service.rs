@@ -7,8 +7,7 @@ use futures::stream::FuturesUnordered;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};
-use crate::matrix::actions::Form;
-use crate::matrix::{Step, TimeLimit};
+use crate::matrix::{Form, Step, TimeLimit};
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

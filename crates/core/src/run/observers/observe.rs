@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use super::properties::describe_check;
 use crate::event::{Cause, Failure, FailureKind};
-use crate::matrix::actions::Effect;
-use crate::matrix::{Action, Step};
+use crate::matrix::{Action, Effect, Step};
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;

@@ -10,8 +10,7 @@ use futures::FutureExt;
 
 use super::members::{find_checkout, read_release, store_release};
 use crate::event::{Cause, Failure};
-use crate::matrix::actions::Form;
-use crate::matrix::{Action, StepNode};
+use crate::matrix::{Action, Form, StepNode};
 use crate::run::actions::action::action_of_fault;
 use crate::run::engine::group::with_batches;
 use crate::run::engine::job::Job;

@@ -325,7 +325,7 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
         if scope.step.is_empty() {
             job.send(EventKind::ActionFinished {
                 place,
-                action: step.action.form.kind(),
+                action: step.action.form.word.into(),
                 outcome,
                 duration,
             })

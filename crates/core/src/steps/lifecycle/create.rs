@@ -175,7 +175,7 @@ async fn reboot(machine: &Machine<'_>, state: &mut State, failure: Failure) -> R
 async fn report_retry(machine: &Machine<'_>, remedy: &str, failure: Failure) {
     let event = |place| EventKind::ActionRetried {
         place,
-        action: machine.work.action.form.kind(),
+        action: machine.work.action.form.word.into(),
         remedy: remedy.into(),
         failure,
     };

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::config::file_keys::{MULTISUITE, SUITE, TOP};
 use crate::config::key::Key;
-use crate::matrix::actions::Form;
 use crate::matrix::steps::OPTION_KEYS;
 use crate::matrix::tests::load;
 use crate::matrix::values::fields::Fields;
-use crate::matrix::{Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
+use crate::matrix::{Form, Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
 use crate::steps::faults::step::format_keys;
 
 const BASE: &str = "platforms: [{name: p}]\n\

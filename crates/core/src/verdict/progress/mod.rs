@@ -185,7 +185,7 @@ impl Progress {
                 outcome: Outcome::Failed(_),
                 ..
             } if place.step.is_empty() => {
-                self.tails.keep_failed_action(place, action.word());
+                self.tails.keep_failed_action(place, action);
             }
             EventKind::RoundFailed { place, .. } => self.tails.hold(place),
             EventKind::StepRetried { place, .. } => self.tails.release(place),

@@ -143,7 +143,7 @@ impl Subject {
         approval::update(&mut self.approvals, at, kind);
         match kind {
             EventKind::ActionStarted { place, action } => {
-                self.start(place, action.word(), false, at);
+                self.start(place, action, false, at);
             }
             EventKind::StepStarted {
                 place,
@@ -191,20 +191,19 @@ impl Subject {
                 outcome,
                 duration,
             } => {
-                let action = action.word();
                 let begun = self.running.take_action(place, action);
                 let begun = begun.unwrap_or_else(|| self.unheard_of(at));
                 match (outcome, &place.instance) {
                     (Outcome::Failed(failure), _) => self.fail(place, action, failure),
                     // Gossip changes nothing of what a member is.
                     (Outcome::Passed, Some(instance)) if doing(action).is_some() => {
-                        self.reached.insert(instance.clone(), action.to_owned());
+                        self.reached.insert(instance.clone(), action.clone());
                     }
                     _ => {}
                 }
                 if place.step.is_empty() {
                     self.done.push(Done {
-                        what: action.to_owned(),
+                        what: action.clone(),
                         place: place.clone(),
                         ..begun.done(outcome, *duration, 1)
                     });
@@ -282,9 +281,11 @@ impl Subject {
 
     /// Whether the step at `path` can have children that its tests have requested.
     pub(crate) fn can_request_steps(&self, path: &[usize]) -> bool {
-        let planned = self.by_path.get(path).map(|index| &self.planned[*index]);
-        let is_test = planned.is_some_and(|it| it.action.form().accepts_requests);
-        is_test && !self.by_path.contains_key(&[path, &[1]].concat())
+        self.by_path.contains_key(path) && !self.by_path.contains_key(&[path, &[1]].concat())
+    }
+
+    pub(crate) fn find_planned(&self, path: &[usize]) -> Option<&Planned> {
+        self.by_path.get(path).map(|index| &self.planned[*index])
     }
 
     /// How many steps are in no block.
@@ -297,9 +298,11 @@ impl Subject {
         if step.is_empty() {
             return title;
         }
-        let planned = self.by_path.get(step).map(|index| &self.planned[*index]);
-        match planned.filter(|planned| planned.title == title) {
-            Some(planned) => planned.action.word(),
+        match self
+            .find_planned(step)
+            .filter(|planned| planned.title == title)
+        {
+            Some(planned) => &planned.action,
             None => title.split(' ').next().unwrap_or_default(),
         }
     }

@@ -1,7 +1,7 @@
 //! The planner, the engine and the verdict ask traits and properties. They do not know a step by its
 //! kind, a plugin by its name, or a failure by its wording.
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::Form;
 use regex::Regex;
 
 use super::{File, files, root};
