@@ -247,7 +247,7 @@ impl Session {
         Ok(plan)
     }
 
-    fn planner<'a>(&'a self, facts: &'a Facts) -> Planner<'a> {
+    pub(crate) fn planner<'a>(&'a self, facts: &'a Facts) -> Planner<'a> {
         Planner {
             project: self.project(),
             matrix: &self.kitchen.matrix,

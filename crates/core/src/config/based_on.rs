@@ -8,6 +8,7 @@ use super::layers::Layers;
 use super::node::{Map, Node, Value};
 use super::options::LoadOptions;
 use super::problem::{Problem, Problems};
+use super::tree::{MULTISUITES, maps_in};
 
 pub(crate) const KEY: &str = "based_on";
 
@@ -79,7 +80,7 @@ pub(super) fn append_steps(tree: &mut Map) {
     else {
         return;
     };
-    for key in ["multisuites", "supersuites"] {
+    for key in MULTISUITES {
         let Some(multisuite) =
             maps_in(tree, key).find(|it| it.get("name").is_some_and(|it| it.node == name))
         else {
@@ -137,18 +138,4 @@ fn keep_lineage(tree: &mut Map, key: &str, name: &Node) {
 
 pub(super) fn setting<'a>(tree: &'a Map, key: &str) -> Option<&'a Node> {
     tree.get(KEY)?.node.get(key)
-}
-
-pub(super) fn maps_in<'a>(
-    tree: &'a mut Map,
-    key: &str,
-) -> impl Iterator<Item = &'a mut Map> + use<'a> {
-    let list = match tree.get_mut(key).map(|it| &mut it.node.value) {
-        Some(Value::List(list)) => &mut list[..],
-        _ => &mut [],
-    };
-    list.iter_mut().filter_map(|it| match &mut it.value {
-        Value::Map(map) => Some(map),
-        _ => None,
-    })
 }

@@ -21,7 +21,7 @@ const MAX_COUNT: usize = 1000;
 const MAX_BYTES: usize = 4 << 20;
 
 pub(super) fn expand(tree: &mut Map, sources: &Sources, problems: &mut Problems) {
-    let has_multisuites = tree.contains_key("multisuites") || tree.contains_key("supersuites");
+    let has_multisuites = super::tree::has_multisuites(tree);
     let Some(Value::List(suites)) = tree.get_mut("suites").map(|entry| &mut entry.node.value)
     else {
         return;

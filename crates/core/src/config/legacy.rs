@@ -2,11 +2,13 @@
 //! (data_munger.rb, LegacyConfigNormalizer).
 
 use super::file_keys;
+use super::generated::insert;
 use super::key::key_names;
 use super::merge::merged;
 use super::node::{Entry, Map, Node, Value, named_map};
 use super::problem::Problem;
 use super::source::Sources;
+use super::tree::maps_in;
 
 /// Keys of a suite that are settings of its provisioner.
 const CHEF_PATHS: [&str; file_keys::CHEF_PATHS.len()] = key_names(file_keys::CHEF_PATHS);
@@ -19,18 +21,20 @@ type Done = Result<(), Problem>;
 /// Moves all old forms in the whole configuration.
 pub fn normalize(data: &mut Map, sources: &Sources) -> Done {
     everywhere(data, &mut |root| driver_config(root, sources))?;
-    each(data, "suites", &mut |suite| {
-        let mut keys = CHEF_PATHS.iter();
-        keys.try_for_each(|key| move_to_provisioner(suite, key, sources))
-    })?;
+    for suite in maps_in(data, "suites") {
+        for key in CHEF_PATHS {
+            move_to_provisioner(suite, key, sources)?;
+        }
+    }
     everywhere(data, &mut |root| chef_omnibus(root, sources))?;
     everywhere(data, &mut |root| busser(root, sources))?;
     everywhere(data, &mut |root| proxies(root, sources))?;
     for level in ["suites", "platforms"] {
-        each(data, level, &mut |root| {
-            let mut keys = CHEF_DATA.iter();
-            keys.try_for_each(|key| move_to_provisioner(root, key, sources))
-        })?;
+        for root in maps_in(data, level) {
+            for key in CHEF_DATA {
+                move_to_provisioner(root, key, sources)?;
+            }
+        }
     }
     everywhere(data, &mut |root| pre_create_command(root))
 }
@@ -38,37 +42,21 @@ pub fn normalize(data: &mut Map, sources: &Sources) -> Done {
 /// Makes text of the names of suites and platforms that are whole numbers: `- name: 1`. Other numbers
 /// lose digits (`22.10` is 22.1), and stay.
 pub fn name_in_text(data: &mut Map) {
-    let text = |map: &mut Map| {
-        if let Some(name) = map.get_mut("name")
-            && let Value::Scalar(value) = &mut name.node.value
-            && (value.is_i64() || value.is_u64())
-        {
-            *value = value.to_string().into();
-        }
-        Ok(())
-    };
     for level in ["platforms", "suites"] {
-        // Nothing fails.
-        let _: Done = each(data, level, &mut { text });
+        for name in maps_in(data, level).filter_map(|map| map.get_mut("name")) {
+            if let Value::Scalar(value) = &mut name.node.value
+                && (value.is_i64() || value.is_u64())
+            {
+                *value = value.to_string().into();
+            }
+        }
     }
 }
 
 fn everywhere(data: &mut Map, change: &mut dyn FnMut(&mut Map) -> Done) -> Done {
     change(data)?;
-    each(data, "platforms", change)?;
-    each(data, "suites", change)
-}
-
-fn each(data: &mut Map, level: &str, change: &mut dyn FnMut(&mut Map) -> Done) -> Done {
-    let Some(Value::List(list)) = data.get_mut(level).map(|entry| &mut entry.node.value) else {
-        return Ok(());
-    };
-    for item in list {
-        if let Value::Map(map) = &mut item.value {
-            change(map)?;
-        }
-    }
-    Ok(())
+    maps_in(data, "platforms").try_for_each(&mut *change)?;
+    maps_in(data, "suites").try_for_each(change)
 }
 
 /// The section `key` of `root` as a map: a plain name is `{name: …}`, nothing is empty.
@@ -151,10 +139,7 @@ fn busser(root: &mut Map, sources: &Sources) -> Done {
     };
     let mut base = named(&entry, "version");
     if base.get("name").is_none_or(|name| name.node.is_null()) {
-        let value = Value::Scalar("busser".into());
-        let span = entry.key;
-        let node = Node { value, span };
-        base.insert("name".into(), Entry { key: span, node });
+        insert(&mut base, "name", &"busser".into(), entry.key);
     }
     put_below(root, "verifier", &entry, &base, sources)
 }
@@ -185,14 +170,7 @@ fn pre_create_command(root: &mut Map) -> Done {
             span: entry.node.span,
         },
     });
-    let mut list = match std::mem::take(&mut hooks.node.value) {
-        Value::List(list) => list,
-        Value::Scalar(serde_json::Value::Null) => Vec::new(),
-        value => vec![Node {
-            value,
-            span: hooks.node.span,
-        }],
-    };
+    let mut list = hooks.node.one_or_many().to_vec();
     list.push(hook);
     hooks.node.value = Value::List(list);
     put(root, "lifecycle", &entry, lifecycle);

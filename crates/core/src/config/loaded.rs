@@ -43,10 +43,7 @@ pub struct Config {
 impl Config {
     /// The values of `key` at the top, in the platforms and in the suites.
     pub(crate) fn sections<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a Node> {
-        let levels = ["platforms", "suites"].map(|list| super::items(&self.tree, list));
-        let below = levels.into_iter().flatten().filter_map(|it| it.get(key));
-        let top = self.tree.get(key).map(|it| &it.node);
-        top.into_iter().chain(below)
+        super::tree::levels(&self.tree).filter_map(move |level| Some(&level.get(key)?.node))
     }
 
     /// The tree of all files before old forms were moved.

@@ -32,6 +32,7 @@ mod suggestion;
 #[cfg(test)]
 mod tests;
 mod texts;
+pub(crate) mod tree;
 mod yaml;
 
 use std::path::{Path, PathBuf};

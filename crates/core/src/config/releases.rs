@@ -7,7 +7,7 @@ use banquet_sdk::releases::Release;
 use banquet_sdk_tools::compose::NAME as COMPOSE;
 use serde_json::{Value as Json, json};
 
-use super::based_on::{self, maps_in};
+use super::based_on;
 use super::check::items;
 use super::files;
 use super::generated::insert;
@@ -16,11 +16,11 @@ use super::loaded::Config;
 use super::node::{Map, Node, Value};
 use super::options::LoadOptions;
 use super::source::{Sources, Span};
+use super::tree::{MULTISUITES, maps_in, multisuites};
 
 /// The key of a multisuite, of `based_on`, and of the steps that run a command of a release.
 pub(crate) const KEY: &str = "release";
 const STEP: &str = "upgrade";
-const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
 /// The words of a release, and where they are written.
 pub(super) type Named = (Vec<String>, Span);
@@ -43,9 +43,8 @@ pub(super) fn list_named(tree: &Map, sources: &Sources) -> Vec<Named> {
         .get("faults")
         .is_some_and(|entry| entry.node.get(STEP).is_some());
     let based_on = tree.get(based_on::KEY).map(|entry| &entry.node);
-    let multisuites = MULTISUITES.iter().flat_map(|key| items(tree, key));
     let mut values = Vec::new();
-    for level in multisuites.chain(based_on) {
+    for level in multisuites(tree).chain(based_on) {
         values.extend(level.get(KEY).map(Some));
         if let Some(steps) = level.get("steps").filter(|_| !has_own_fault) {
             collect_targets(steps, &mut values);

@@ -19,8 +19,7 @@ pub(super) fn read(
 ) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for node in files.iter().filter_map(|(_, node)| node.get(KEY)) {
-        let list = node.as_list().unwrap_or(std::slice::from_ref(node));
-        for item in list.iter().filter(|item| !item.is_null()) {
+        for item in node.one_or_many().iter().filter(|item| !item.is_null()) {
             match item.as_str() {
                 Some(name) if names.iter().any(|known| known == name) => {}
                 Some(name) => names.push(name.to_owned()),

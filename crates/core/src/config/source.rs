@@ -46,6 +46,15 @@ impl Source {
         let known = self.lines.get(line.saturating_sub(1)).or(self.lines.last());
         known.copied().unwrap_or(line)
     }
+
+    /// The text at `span`, if it is a plain scalar that YAML reads as `value`.
+    pub(super) fn spelling(&self, span: Span, value: &serde_json::Value) -> Option<&str> {
+        let start = span.start as usize;
+        let written = self.text.get(start..start + span.len as usize);
+        written.filter(|text| {
+            !text.is_empty() && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value)
+        })
+    }
 }
 
 /// Distance in characters between the offsets that an [`Index`] stores.
@@ -218,11 +227,10 @@ impl Sources {
 
     /// The number or boolean `value` as it is written at `span`, or else as JSON writes it.
     pub fn spelling(&self, span: Span, value: &serde_json::Value) -> String {
-        let (source, start) = (self.get(span), span.start as usize);
-        let written = source.and_then(|it| it.text.get(start..start + span.len as usize));
-        written
-            .filter(|text| banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value))
-            .map_or_else(|| value.to_string(), str::to_owned)
+        let written = self
+            .get(span)
+            .and_then(|source| source.spelling(span, value));
+        written.map_or_else(|| value.to_string(), str::to_owned)
     }
 
     /// Line and column of `span`; none for values that no file gave.

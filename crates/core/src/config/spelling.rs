@@ -123,7 +123,7 @@ impl Walker<'_> {
                 }
             }
             (Value::Scalar(value), []) if !value.is_null() => {
-                if let Some(written) = find_spelling(self.source, node.span, value) {
+                if let Some(written) = self.source.spelling(node.span, value) {
                     *value = written.into();
                 }
             }
@@ -136,7 +136,7 @@ impl Walker<'_> {
         else {
             return;
         };
-        let Some(written) = find_spelling(self.source, node.span, value) else {
+        let Some(written) = self.source.spelling(node.span, value) else {
             return;
         };
         if in_multisuite {
@@ -164,7 +164,7 @@ impl Walker<'_> {
 
     fn report_change(&mut self, name: &str, node: &Node, to_problem: fn(String) -> Problem) {
         if let Value::Scalar(value @ (Json::Number(_) | Json::Bool(_))) = &node.value
-            && let Some(written) = find_spelling(self.source, node.span, value)
+            && let Some(written) = self.source.spelling(node.span, value)
             && value.to_string().as_str() != written
             && self.reported.insert(node.span)
         {
@@ -175,13 +175,4 @@ impl Walker<'_> {
                 .push(problem.help("Put the value in quotes to keep its spelling."));
         }
     }
-}
-
-/// The text at `span`, if it is a plain scalar that YAML reads as `value`.
-fn find_spelling<'a>(source: &'a Source, span: Span, value: &Json) -> Option<&'a str> {
-    let start = span.start as usize;
-    let written = source.text.get(start..start + span.len as usize);
-    written.filter(|text| {
-        !text.is_empty() && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value)
-    })
 }

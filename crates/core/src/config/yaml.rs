@@ -15,11 +15,9 @@ use super::files;
 use super::node::{Entry, Map, Node, Value};
 use super::problem::Problem;
 use super::source::{Source, Span};
+use super::tree::MULTISUITES;
 
 type Step = (Event, Span);
-
-/// Keys at the top that hold multisuites.
-const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
 /// The first document of `source`, which is file number `file`, or null where there is none.
 /// Keys that are given twice are reported among the `warnings`: as errors in a multisuite.

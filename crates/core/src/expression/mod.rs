@@ -1,6 +1,6 @@
 //! Expressions in the user's values: `{{peers.db.address}}`. `split` separates ours from the double
-//! braces of other tools, [`Names`] says what can be named at a place, [`read`] checks a text
-//! against it and makes the template that a run renders. Pure data; called by the plan and the run.
+//! braces of other tools, [`Names`] says what can be named at a place, [`read_setting`] checks a
+//! text against it and makes the template that a run renders. Pure data; called by the plan and the run.
 
 mod names;
 mod place;
@@ -15,8 +15,8 @@ pub(crate) use names::ROOTS;
 pub use names::{Names, parse_port};
 pub use place::exact;
 pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};
-pub(crate) use read::{SHOW_OUTPUT, read_setting, read_step};
-pub use read::{Template, read};
+pub(crate) use read::{SHOW_OUTPUT, read_step};
+pub use read::{Template, read_setting};
 pub use split::peers;
 pub use wrong::Wrong;
 

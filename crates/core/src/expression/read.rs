@@ -56,16 +56,11 @@ impl Template {
 }
 
 /// `text`, of which all expressions name what there is. None where nothing in it is ours.
-pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
-    read_setting(text, &names.clone().into())
-}
-
-/// Like [`read`], with outputs.
-pub(crate) fn read_setting(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
+pub fn read_setting(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, false)?, names)
 }
 
-/// As [`read`], for the text of a step, which can also have short forms such as `{{suite}}`.
+/// As [`read_setting`], for the text of a step, which can also have short forms such as `{{suite}}`.
 pub(crate) fn read_step(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, true)?, names)
 }

@@ -76,7 +76,7 @@ pub fn peers(text: &str, names: &Names) -> Vec<(String, String)> {
     }
     let mut depth = 0_usize;
     // What is wrong with it is reported elsewhere.
-    for piece in split_text(text, &names.clone().into(), false).unwrap_or_default() {
+    for piece in split_text(text, names, false).unwrap_or_default() {
         let Piece::Tag(tag) = piece else { continue };
         match tag.kind {
             Kind::Open => depth += 1,

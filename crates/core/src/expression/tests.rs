@@ -29,7 +29,7 @@ fn braces_of_other_tools_are_passed_on() {
         "${{ github.sha }}",
         "{{",
     ] {
-        assert_eq!(read(text, &names()), Ok(None), "{text}");
+        assert_eq!(read_setting(text, &names()), Ok(None), "{text}");
     }
 }
 
@@ -57,7 +57,7 @@ fn ours_differ_from_others_in_one_text() {
 
 #[track_caller]
 fn wrong(text: &str) -> Wrong {
-    read(text, &names()).expect_err(text)
+    read_setting(text, &names()).expect_err(text)
 }
 
 #[test]
@@ -148,17 +148,20 @@ fn outside_of_a_cluster_nothing_has_peers() {
         of_member: true,
         ..Names::default()
     };
-    assert_eq!(read("{{ other.x }}", &alone), Ok(None));
-    assert!(matches!(read("{{instance.address}}", &alone), Ok(Some(_))));
-    let wrong = read("{{peers.a.address}}", &alone).expect_err("no peers");
+    assert_eq!(read_setting("{{ other.x }}", &alone), Ok(None));
+    assert!(matches!(
+        read_setting("{{instance.address}}", &alone),
+        Ok(Some(_))
+    ));
+    let wrong = read_setting("{{peers.a.address}}", &alone).expect_err("no peers");
     assert_eq!(wrong.reason, "the instance belongs to no cluster");
     let workstation = Names {
         of_member: false,
         ..names()
     };
-    assert!(read("{{instance.address}}", &workstation).is_err());
+    assert!(read_setting("{{instance.address}}", &workstation).is_err());
     assert!(matches!(
-        read("{{platform.name}}", &workstation),
+        read_setting("{{platform.name}}", &workstation),
         Ok(Some(_))
     ));
 }
@@ -176,12 +179,15 @@ fn member_is_known_in_rolling_alone_and_refused_elsewhere_in_a_cluster() {
         in_cluster: false,
         ..names()
     };
-    assert_eq!(read("{{member.address}}", &alone), Ok(None));
+    assert_eq!(read_setting("{{member.address}}", &alone), Ok(None));
     let rolling = Names {
         rolling: true,
         ..names()
     };
-    assert!(matches!(read("{{member.address}}", &rolling), Ok(Some(_))));
+    assert!(matches!(
+        read_setting("{{member.address}}", &rolling),
+        Ok(Some(_))
+    ));
 }
 
 #[test]
@@ -246,7 +252,7 @@ proptest! {
     #[test]
     fn no_text_crashes_the_reader(parts in proptest::collection::vec(fragment(), 0..12)) {
         let text = parts.concat();
-        if let Ok(Some(template)) = read(&text, &names()) {
+        if let Ok(Some(template)) = read_setting(&text, &names()) {
             let parsed = handlebars::Template::compile(template.source());
             prop_assert!(parsed.is_ok(), "{text:?} as {:?}: {parsed:?}", template.source());
         }
@@ -255,7 +261,7 @@ proptest! {
     #[test]
     fn a_text_without_our_words_is_passed_on(text in "([ -~\n]|\\{\\{|\\}\\}){0,40}") {
         prop_assume!(!may_be_ours(&text));
-        prop_assert_eq!(read(&text, &names()), Ok(None));
+        prop_assert_eq!(read_setting(&text, &names()), Ok(None));
     }
 
     #[test]

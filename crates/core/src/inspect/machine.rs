@@ -40,7 +40,6 @@ impl Session {
 
     /// Adds the secrets that only the module of `instance` reveals, such as Terraform's sensitive variables,
     /// to those of the session.
-    #[doc(hidden)]
     pub fn learn_module_secrets(&self, instance: &Instance) {
         let driver = self.registry().builtin_driver(&instance.driver.name);
         let Some(modules) = driver.and_then(|driver| driver.modules()) else {
@@ -91,7 +90,6 @@ impl Machine<'_> {
     }
 
     /// The transport for `kitchen login`. A module without a machine has that of its driver's name.
-    #[doc(hidden)]
     pub fn login_transport(&self) -> &str {
         let kind = if self.lacks_machine() {
             Kind::Driver

@@ -22,16 +22,10 @@ impl Session {
         };
         // The other commands work on existing machines, and check their own needs.
         if matches!(command, Command::Create | Command::Converge | Command::Test) {
-            let planner = Planner {
-                project: self.project(),
-                matrix: self.matrix(),
-                registry: self.registry(),
-                facts: &Facts::default(),
-            };
-            let config = self.configuration();
+            let facts = Facts::default();
             let preflight = Preflight {
-                config,
-                planner,
+                config: self.configuration(),
+                planner: self.planner(&facts),
                 reviews_checks: false,
             };
             let found = preflight.check_clusters(&selection.clusters).into_iter();

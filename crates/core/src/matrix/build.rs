@@ -87,10 +87,7 @@ impl Matrix {
 /// Warns of settings of plugins that are the kitchen's own: as in Test Kitchen, which puts its own
 /// values in their place (data_munger.rb, `set_kitchen_config_at!`), nothing reads them there.
 fn kitchens_own(config: &Config, problems: &mut Problems) {
-    let lists = ["platforms", "suites"];
-    let lists = lists.map(|key| config::items(&config.tree, key));
-    let items = lists.into_iter().flatten().filter_map(Node::as_map);
-    for level in std::iter::once(&config.tree).chain(items) {
+    for level in config::tree::levels(&config.tree) {
         for kind in Kind::ALL {
             let section = level.get(kind.key()).and_then(|it| it.node.as_map());
             let keys = kind.kitchen_keys().iter();

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use banquet_sdk::values::{ParseError, parse_duration};
+use banquet_sdk_tools::text::unquoted;
 
-use super::duration;
 use crate::config::{Config, Problem, Problems};
 use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::values::fields::sentence;
@@ -37,7 +37,7 @@ fn limit(config: &Config, name: &str, default: &str, problems: &mut Problems) ->
     if entry.node.is_null() {
         return None;
     }
-    let length = duration::of(&entry.node);
+    let length = parse_duration(&unquoted(&entry.node.to_json())).ok();
     let Some(length) = length.filter(|length| !length.is_zero()) else {
         let is = entry.node.described();
         let message = format!("`{name}` must be a duration above 0, and is {is}");

@@ -2,7 +2,6 @@
 //! Pure data; called by the plan and the command line, calls the configuration and the parsers of steps.
 
 mod build;
-pub mod duration;
 mod keeping;
 pub mod limits;
 mod model;

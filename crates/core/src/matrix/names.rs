@@ -1,7 +1,7 @@
 //! Names of instances, and which platforms a filter lets through.
 
 use super::pattern::Pattern;
-use crate::config::{Node, Problem, Problems, Sources, Span, Value};
+use crate::config::{Node, Problem, Problems, Sources, Span};
 
 /// Name of an instance or cluster: `_`, `,` and `/` become `-`, dots vanish (instance.rb,
 /// `name_for`).
@@ -29,9 +29,9 @@ pub struct BadPattern {
 impl Filter {
     /// The filter of a map that may have `includes` and `excludes`.
     pub fn of(node: &Node) -> Result<Self, BadPattern> {
-        let patterns = |key: &str| match node.get(key) {
-            Some(list) => patterns(key, list),
-            None => Ok(Vec::new()),
+        let patterns = |key: &str| -> Result<Vec<Pattern>, BadPattern> {
+            let entries = node.get(key).map(Node::one_or_many).unwrap_or_default();
+            entries.iter().map(|entry| pattern(key, entry)).collect()
         };
         Ok(Self {
             includes: patterns("includes")?,
@@ -89,10 +89,7 @@ pub(super) fn name_span(node: &Node) -> Span {
 /// text and its place.
 pub fn strangers<'a>(node: &'a Node, platforms: &[&str]) -> Vec<(&'static str, &'a str, Span)> {
     let entries = ["includes", "excludes"].into_iter().flat_map(|key| {
-        let entries = node.get(key).map(|node| match &node.value {
-            Value::List(list) => list.as_slice(),
-            _ => std::slice::from_ref(node),
-        });
+        let entries = node.get(key).map(Node::one_or_many);
         let entries = entries.unwrap_or_default().iter();
         entries.map(move |entry| (key, entry))
     });
@@ -121,14 +118,6 @@ pub(crate) fn find_overruled_exclusion(
         .at(sources, span, format!("{platform} is still included"))
         .help("Remove `excludes`, and let `includes` name only the platforms that you want.");
     Some(problem)
-}
-
-fn patterns(key: &str, node: &Node) -> Result<Vec<Pattern>, BadPattern> {
-    match &node.value {
-        Value::List(list) => list.iter().map(|item| pattern(key, item)).collect(),
-        _ if node.is_null() => Ok(Vec::new()),
-        _ => Ok(vec![pattern(key, node)?]),
-    }
 }
 
 fn pattern(key: &str, node: &Node) -> Result<Pattern, BadPattern> {

@@ -3,10 +3,9 @@
 use std::collections::HashSet;
 
 use super::plugins::Plugins;
+use crate::config::tree::{MULTISUITES, maps_in};
 use crate::config::{self, Config, LoadOptions, Node, Problem, Severity, Span, Value};
 use crate::matrix::model::cluster::Matrix;
-
-const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
 /// The configuration with one `destroy` step for each suite that the steps of a multisuite name.
 /// `None` if there are errors outside of multisuites, faults and Compose files.
@@ -48,15 +47,8 @@ fn replace_steps(config: &mut Config) {
         .filter_map(|it| Some(it.get("name")?.as_str()?.into()))
         .collect();
     for key in MULTISUITES {
-        let Some(Value::List(list)) = config.tree.get_mut(key).map(|entry| &mut entry.node.value)
-        else {
-            continue;
-        };
-        for multisuite in list {
-            let Value::Map(map) = &mut multisuite.value else {
-                continue;
-            };
-            let Some(steps) = map.get_mut("steps").map(|entry| &mut entry.node) else {
+        for multisuite in maps_in(&mut config.tree, key) {
+            let Some(steps) = multisuite.get_mut("steps").map(|entry| &mut entry.node) else {
                 continue;
             };
             let mut words = HashSet::new();

@@ -37,8 +37,7 @@ pub(super) fn check(
     suites: &[Item<'_>],
     platforms: &[Item<'_>],
 ) -> Result<(), Problem> {
-    let multisuites = ["multisuites", "supersuites"].map(|key| config::items(&config.tree, key));
-    let multisuites: Vec<&Node> = multisuites.into_iter().flatten().collect();
+    let multisuites: Vec<&Node> = config::tree::multisuites(&config.tree).collect();
     let refuse = |description: String, limit: usize| {
         let span = config.tree.get("platforms").map(|entry| entry.key);
         Err(Problem::error(format!("{description}, and the limit is {limit}"))

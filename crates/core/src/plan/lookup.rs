@@ -10,8 +10,8 @@ use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, show
 use super::context;
 use super::planner::Planner;
 use super::task::{FoundTests, Sought, Subject, Verified};
-use crate::matrix::{Instance, Step, each};
-use crate::plan::{Item, Task};
+use crate::matrix::{Instance, Step};
+use crate::plan::Task;
 
 impl Sought {
     /// Without `verify`, it has the directories of all steps that verify `instance`.
@@ -138,22 +138,15 @@ impl Planner<'_> {
     /// are none.
     pub(super) fn look_for_tests(&self, task: &mut Task) {
         let mut wanted: Vec<(Arc<Instance>, Option<Arc<Step>>)> = Vec::new();
-        for item in &task.items {
-            match item {
-                Item::All { action, members } if action.form.runs_tests => {
-                    wanted.extend(members.iter().map(|it| (it.clone(), None)));
-                }
-                Item::Step { node, .. } => each(node, &mut |step| {
-                    if step.form().runs_tests
-                        && let Some(member) = task.member_of(step)
-                    {
-                        let member = Arc::new(member.for_step(step));
-                        wanted.push((member, Some(step.clone())));
-                    }
-                }),
-                _ => {}
+        task.visit_actions(|_, action, member, step| {
+            if action.form.runs_tests
+                && let Some(member) = member
+            {
+                let member =
+                    step.map_or_else(|| member.clone(), |step| Arc::new(member.for_step(step)));
+                wanted.push((member, step.cloned()));
             }
-        }
+        });
         for (instance, step) in wanted {
             let sought = task.sought(&instance, step.as_deref());
             let Some((name, lookup)) = self.looked_up(&instance, &sought) else {

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::url::WrittenUrl;
 use crate::config::for_each_text;
-use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read, read_setting};
+use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read_setting};
 use crate::matrix::{Cluster, Instance, Step, each};
 use crate::plan::api::describe::Request;
 use crate::plan::checks::expressions::mentions_port;
@@ -220,7 +220,7 @@ impl<'a> Search<'a> {
         let port = written
             .port
             .map_or(Some(written.default_port()), parse_port)?;
-        let suite = match read(host, &Names::of(Some(self.cluster), own, true)).ok()? {
+        let suite = match read_setting(host, &Names::of(Some(self.cluster), own, true)).ok()? {
             Some(template) => {
                 let mut used = template.endpoints().iter();
                 let address = used.find(|it| it.endpoint == Endpoint::Address)?;

@@ -151,11 +151,13 @@ impl Printer<'_> {
             Item::Heal => {}
             Item::Snapshot(name) => self.line(2, format_args!("snapshot {name}")),
             Item::Restore(name) => self.line(2, format_args!("restore {name}")),
-            Item::Step { number, node } => self.node(2, &number.to_string(), task, node),
+            Item::Step { number, node } => self.node(2, &[*number], task, node),
         }
     }
 
-    fn node(&mut self, depth: usize, number: &str, task: &Task, node: &StepNode) {
+    fn node(&mut self, depth: usize, path: &[usize], task: &Task, node: &StepNode) {
+        let numbers: Vec<String> = path.iter().map(usize::to_string).collect();
+        let number = numbers.join(".");
         match node {
             StepNode::Step(step) => {
                 let text = title(node);
@@ -163,7 +165,7 @@ impl Printer<'_> {
                     depth,
                     format_args!("{number} {text}{}", options(&step.options)),
                 );
-                self.step(depth + 2, task, step, number);
+                self.step(depth + 2, task, step, path);
             }
             StepNode::Block(block) => {
                 let kind = block.behavior.describe_order();
@@ -179,20 +181,19 @@ impl Printer<'_> {
                     self.line(depth + 2, format_args!("run in part, left out: {left}"));
                 }
                 for (index, node) in block.children.iter().enumerate() {
-                    let number = format!("{number}.{}", block.number(index));
-                    self.node(depth + 1, &number, task, node);
+                    let path = [path, &[block.number(index)]].concat();
+                    self.node(depth + 1, &path, task, node);
                 }
             }
         }
     }
 
-    fn step(&mut self, depth: usize, task: &Task, step: &Step, number: &str) {
+    fn step(&mut self, depth: usize, task: &Task, step: &Step, path: &[usize]) {
         let member = task.member_of(step).map(|member| member.for_step(step));
-        let path: Vec<usize> = number.split('.').filter_map(|it| it.parse().ok()).collect();
         let planned = PlannedStep {
             task,
             step,
-            path: &path,
+            path,
             member: member.as_ref(),
         };
         for line in step.behavior().plan_lines(&planned) {

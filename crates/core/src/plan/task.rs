@@ -191,6 +191,29 @@ impl Task {
         })
     }
 
+    /// Calls `visit` with the path, the action, the member and the step of all that it runs, in
+    /// order. An action on all members is visited for each of them, without a path and a step.
+    pub(super) fn visit_actions<'a>(
+        &'a self,
+        mut visit: impl FnMut(&[usize], &Action, Option<&'a Arc<Instance>>, Option<&Arc<Step>>),
+    ) {
+        for item in &self.items {
+            match item {
+                Item::All { action, members } => {
+                    for member in members {
+                        visit(&[], action, Some(member), None);
+                    }
+                }
+                Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
+                    if let StepNode::Step(step) = node {
+                        visit(path, &step.action, self.member_of(step), Some(step));
+                    }
+                }),
+                _ => {}
+            }
+        }
+    }
+
     /// The number of the first step that it runs.
     pub(crate) fn first_step(&self) -> Option<usize> {
         self.steps().next().map(|(number, _)| number)

@@ -35,7 +35,7 @@ impl Follower {
             written?;
             Box::new(Cursor::new(lines))
         } else {
-            parts::open_sendable(&first(path))?
+            parts::open(&first(path))?
         };
         Ok(Self {
             path: path.into(),
@@ -73,8 +73,8 @@ impl Follower {
             return Ok(false);
         }
         let plain = parts::path_of(&self.path, self.part + 1);
-        let next = match if_exists(parts::open_sendable(&plain))? {
-            None => if_exists(parts::open_sendable(&parts::with(&plain, parts::GZ)))?,
+        let next = match if_exists(parts::open(&plain))? {
+            None => if_exists(parts::open(&parts::with(&plain, parts::GZ)))?,
             next => next,
         };
         let Some(next) = next else { return Ok(false) };

@@ -10,7 +10,7 @@ use super::parts;
 /// Reads from the oldest part on. At the end it gives nothing; later it gives what was added.
 pub struct Growing {
     path: PathBuf,
-    current: Box<dyn Read>,
+    current: Box<dyn Read + Send>,
     /// The number of the part that `current` is, or will be when it is full.
     number: u32,
     /// Whether `current` is a part, to which nothing is added.
@@ -41,7 +41,7 @@ impl Growing {
             let part = parts.find(|part| part.number > after);
             let opened = match &part {
                 Some(part) => parts::open(&part.path),
-                None => File::open(&self.path).map(|file| Box::new(file) as Box<dyn Read>),
+                None => File::open(&self.path).map(|file| Box::new(file) as Box<dyn Read + Send>),
             };
             // The file may have become a part, and a part may have been compressed, since they were
             // listed.

@@ -7,7 +7,6 @@ mod follower;
 pub mod growing;
 mod inbox;
 mod joined;
-#[doc(hidden)]
 pub mod late_secrets;
 mod legacy;
 mod masked;

@@ -139,11 +139,7 @@ impl Read for Joined {
 }
 
 /// Opens a file; one that was compressed is unpacked as it is read.
-pub fn open(path: &Path) -> io::Result<Box<dyn Read>> {
-    Ok(open_sendable(path)?)
-}
-
-pub(super) fn open_sendable(path: &Path) -> io::Result<Box<dyn Read + Send>> {
+pub fn open(path: &Path) -> io::Result<Box<dyn Read + Send>> {
     let packed = path.extension().is_some_and(|end| end == "gz");
     let file = File::open(path)?;
     Ok(if packed {

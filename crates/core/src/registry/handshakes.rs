@@ -73,7 +73,7 @@ impl Handshakes {
     }
 
     /// The plugin in the executable `path`, with what it said before, where it is still the same.
-    pub fn plugin(&self, kind: PluginKind, name: &str, path: &Path, root: &Path) -> Arc<Plugin> {
+    pub fn plugin(&self, kind: PluginKind, name: &str, path: &Path) -> Arc<Plugin> {
         let key = format!("{} {name} {}", kind.word(), path.display());
         let file = File::of(path);
         let before = self.with(|kept| kept.plugins.get(&key).cloned());
@@ -85,7 +85,14 @@ impl Handshakes {
             }
         };
         let hello = before.map(|said| said.hello);
-        Plugin::new((kind, name), path, root, hello, learn, &self.processes)
+        Plugin::new(
+            (kind, name),
+            path,
+            &self.root,
+            hello,
+            learn,
+            &self.processes,
+        )
     }
 
     /// It is no loss where it cannot be kept: then it is asked again.

@@ -70,7 +70,7 @@ impl Outside {
 
     /// The plugin in the executable `path`; not started.
     pub fn at(&self, kind: Kind, name: &str, path: &Path) -> Arc<Plugin> {
-        self.handshakes.plugin(wire(kind), name, path, &self.root)
+        self.handshakes.plugin(wire(kind), name, path)
     }
 
     /// Where the plugin of this kind and name is.

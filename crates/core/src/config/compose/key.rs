@@ -86,8 +86,7 @@ fn add_variables(project: &mut Project, node: &Node, sources: &Sources) -> Resul
 }
 
 fn texts(key: &str, node: &Node, sources: &Sources) -> Result<Vec<String>, Problem> {
-    let list = node.as_list().unwrap_or(std::slice::from_ref(node));
-    let given = list.iter().filter(|item| !item.is_null());
+    let given = node.one_or_many().iter().filter(|item| !item.is_null());
     given.map(|item| text(key, item, sources)).collect()
 }
 

@@ -12,6 +12,7 @@ use crate::config::merge::merged;
 use crate::config::node::{Entry, Map, Node, Value, named_map};
 use crate::config::problem::Problem;
 use crate::config::source::{Sources, Span};
+use crate::config::tree::has_multisuites;
 
 /// Replaces `suites` by those of the services, followed by the user's other suites.
 pub(super) fn add(
@@ -48,7 +49,7 @@ pub(super) fn add(
         span,
     };
     tree.insert("suites".into(), Entry { key: span, node });
-    if !tree.contains_key("multisuites") && !tree.contains_key("supersuites") {
+    if !has_multisuites(tree) {
         let multisuite = json!([{"name": "default", "steps": default_steps}]);
         insert(tree, "multisuites", &multisuite, span);
     }

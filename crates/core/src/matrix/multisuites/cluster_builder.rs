@@ -7,7 +7,7 @@ use indexmap::IndexSet;
 
 use banquet_sdk_tools::os::file_name_key;
 
-use super::copies::{common_members, joins_every_cluster, name_of_copy};
+use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;
 use super::membership::SuiteNames;
 use super::multisuite::Multisuite;
@@ -18,7 +18,7 @@ use crate::matrix::model::step::{StepNode, each};
 use crate::matrix::names::{joined, name_span};
 use crate::matrix::sections::levels::Item;
 use crate::matrix::size::{MAX_INSTANCES, MAX_STEPS};
-use crate::matrix::steps::Cast;
+use crate::matrix::steps::{Cast, Parsed};
 
 /// Adds the clusters to `matrix`, and their members in place of the `originals`. In `multisuites`,
 /// parents come before their children.
@@ -197,7 +197,7 @@ impl Builder<'_> {
         // The first multisuite that has a suite keeps its name, so adding one renames no machine.
         if multisuite.parent.is_none()
             && !self.owned.contains_key(&at)
-            && !joins_every_cluster(&member)
+            && !member.is_compose_service()
         {
             let member = Arc::new(member);
             self.owned.insert(at, member.clone());
@@ -215,7 +215,7 @@ impl Builder<'_> {
         let originals = self.originals.iter().enumerate();
         let remaining = originals.filter_map(|(at, original)| {
             let is_replaced =
-                self.copied.contains(&at) || (has_clusters && joins_every_cluster(original));
+                self.copied.contains(&at) || (has_clusters && original.is_compose_service());
             let standalone = || (!is_replaced).then(|| original.clone());
             self.owned.remove(&at).or_else(standalone)
         });
@@ -253,8 +253,7 @@ impl Builder<'_> {
             &multisuite.roles,
         );
         cast.changes_members |= multisuite.changes_members;
-        let steps = multisuite.steps.iter();
-        let steps: Vec<_> = steps.filter_map(|it| it.on(&mut cast)).collect();
+        let steps = Parsed::resolve_all(&multisuite.steps, &mut cast);
         self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)
     }

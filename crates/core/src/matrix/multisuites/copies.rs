@@ -7,21 +7,11 @@ use std::sync::Arc;
 use crate::matrix::model::instance::Instance;
 use crate::matrix::names::joined;
 
-/// The driver whose suites are members of every multisuite.
-const COMPOSE_DRIVER: &str = "compose";
-
-/// Whether every cluster on its platform has a copy of `instance`.
-pub(in crate::matrix) fn joins_every_cluster(instance: &Instance) -> bool {
-    // The key `compose` sets `projects`. Without it, the driver is a user's own plugin of that name.
-    instance.driver.name == COMPOSE_DRIVER
-        && instance.driver.section.values.contains_key("projects")
-}
-
-/// The indexes of the instances that join every cluster, by platform.
+/// The indexes of the Compose services, which join every cluster, by platform.
 pub(in crate::matrix) fn common_members(instances: &[Arc<Instance>]) -> HashMap<&str, Vec<usize>> {
     let mut by_platform: HashMap<&str, Vec<usize>> = HashMap::new();
     for (index, instance) in instances.iter().enumerate() {
-        if joins_every_cluster(instance) {
+        if instance.is_compose_service() {
             let indexes = by_platform.entry(&instance.platform).or_default();
             indexes.push(index);
         }
@@ -32,7 +22,7 @@ pub(in crate::matrix) fn common_members(instances: &[Arc<Instance>]) -> HashMap<
 /// The suites that no multisuite can own, because all their instances join every cluster.
 pub(in crate::matrix) fn common_suites(instances: &[Arc<Instance>]) -> HashSet<&str> {
     let mut suites: HashSet<&str> = instances.iter().map(|it| it.suite.as_str()).collect();
-    for instance in instances.iter().filter(|it| !joins_every_cluster(it)) {
+    for instance in instances.iter().filter(|it| !it.is_compose_service()) {
         suites.remove(instance.suite.as_str());
     }
     suites

@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use banquet_sdk::{Driver, Section};
 
-use super::extensions::{has_multisuites, is_test_kitchen_project, plugin_name};
-use crate::config::{self, Config, Map, Node, Problem};
+use super::extensions::{is_test_kitchen_project, plugin_name};
+use crate::config::tree::{has_multisuites, levels};
+use crate::config::{Config, Problem};
 use crate::matrix::model::settings::{Adaptation, Settings};
 use crate::matrix::plugins::Plugins;
 use crate::matrix::{Kind, PluginUse};
@@ -59,7 +60,7 @@ impl<'a> DriverSettings<'a> {
         let adaptation = Adaptation {
             defaults: driver.conditional_defaults(section, platform, self.is_test_kitchen_project),
             platform_defaults: driver.platform_defaults(section, platform),
-            has_multisuites: has_multisuites(self.config),
+            has_multisuites: has_multisuites(&self.config.tree),
             has_outputs: driver.modules().is_some(),
         };
         let shared = (address, serde_json::json!(adaptation).to_string());
@@ -144,10 +145,6 @@ fn reads(driver: &dyn Driver, key: &str, section: &Section) -> bool {
 
 /// The drivers that any file names, including those that a stronger file replaces.
 fn named_drivers(config: &Config) -> HashSet<&str> {
-    fn levels(tree: &Map) -> impl Iterator<Item = &Map> {
-        let items = ["platforms", "suites"].map(|key| config::items(tree, key));
-        std::iter::once(tree).chain(items.into_iter().flatten().filter_map(Node::as_map))
-    }
     let files = config.raw.iter().filter_map(|(_, tree)| tree.as_map());
     files
         .flat_map(levels)

@@ -1,11 +1,11 @@
 //! The keys that Banquet adds to Test Kitchen's format. A project that uses none of them was
 //! written for Test Kitchen, and may rely on what its plugins do without being asked.
 
+use crate::config::tree::{has_multisuites, levels};
 use crate::config::{self, Config, Entry, Map, Node};
 use crate::matrix::Kind;
 use crate::matrix::steps::form::Form;
 
-const CLUSTERS: [&str; 2] = ["multisuites", "supersuites"];
 const TOP_LEVEL: [&str; 5] = ["faults", "report", "reuse", "secrets", "snapshots"];
 const KITCHEN: [&str; 3] = ["destroy_timeout", "gate", "step_timeout"];
 const SUITE: [&str; 6] = ["collect", "mutate", "process", "ready", "roles", "start"];
@@ -78,27 +78,21 @@ const DOCKER: &[&str] = &[
     "userns_mode",
 ];
 
-pub(super) fn has_multisuites(config: &Config) -> bool {
-    CLUSTERS.iter().any(|key| config.tree.contains_key(*key))
-}
-
 /// Whether the project has no cluster, and its own file has no key that only Banquet knows. Keys
 /// of the local and the global file do not count: they adapt a project to one workstation.
 pub(in crate::matrix) fn is_test_kitchen_project(config: &Config) -> bool {
     let tree = &config.tree;
-    if has_multisuites(config) {
+    if has_multisuites(tree) {
         return false;
     }
     let file = ProjectFile(config);
-    let maps = |key| config::items(tree, key).iter().filter_map(Node::as_map);
-    let mut levels = [tree]
-        .into_iter()
-        .chain(maps("platforms"))
-        .chain(maps("suites"));
+    let mut suites = config::items(tree, "suites")
+        .iter()
+        .filter_map(Node::as_map);
     !(file.has_any(tree, &TOP_LEVEL)
         || section(tree, "kitchen").is_some_and(|it| file.has_any(it, &KITCHEN))
-        || maps("suites").any(|suite| file.has_any(suite, &SUITE))
-        || levels.any(|level| file.extends(level)))
+        || suites.any(|suite| file.has_any(suite, &SUITE))
+        || levels(tree).any(|level| file.extends(level)))
 }
 
 fn section<'a>(level: &'a Map, key: &str) -> Option<&'a Map> {

@@ -74,21 +74,15 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
         limit,
         retries: fields.number("retries").unwrap_or_default(),
         retry_wait: fields.duration("retry_wait").unwrap_or_default(),
-        repeat: None,
         allow_failure: fields.flag("allow_failure"),
         expect_failure: failure_reason.is_some() || fields.flag("expect_failure"),
-        idempotent: false,
-        files_except: None,
-        tests_dir: None,
-        allow_empty: false,
         checkpoint: fields.flag("checkpoint"),
         always: fields.take("reuse").is_some() && !fields.flag("reuse"),
         reads: fields.texts("reads"),
         failure_reason,
         accepted_warnings: read_accepted_codes(fields),
         is_exempt_from_mutation: fields.take("mutate").is_some() && !fields.flag("mutate"),
-        replaced_settings: Vec::new(),
-        group: None,
+        ..StepOptions::default()
     };
     if fields.take("retries").is_none() {
         fields.report_idle(

@@ -8,6 +8,7 @@ use banquet_sdk::lenient::QUANTITY;
 use serde_json::Value as Json;
 
 use super::notation::{Quantity, surprise, warning};
+use crate::config::tree::multisuites;
 use crate::config::{Config, Map, Node, Problem, Problems, Sources, Value, items};
 use crate::matrix::{Instance, Kind, Plugins};
 
@@ -22,11 +23,7 @@ pub(in crate::matrix) fn check(
     problems: &mut Problems,
 ) {
     let (tree, sources) = (&config.tree, &config.sources);
-    let multisuites = ["multisuites", "supersuites"].map(|key| items(tree, key));
-    let creates = multisuites
-        .into_iter()
-        .flatten()
-        .filter_map(|it| it.get("create"));
+    let creates = multisuites(tree).filter_map(|it| it.get("create"));
     let counts = creates.chain(tree.get("report").map(|it| &it.node));
     for (key, entry) in counts.filter_map(Node::as_map).flatten() {
         problems

@@ -10,38 +10,21 @@ use banquet_sdk_tools::lookup::shown;
 
 use super::negations::ignored_negations;
 use crate::matrix::{Action, Cluster, Form, Instance, Kind, Step, StepNode};
+use crate::plan::Task;
 use crate::plan::command_text::deciding_command;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, Options};
 use crate::plan::task::{Gap, Sought};
-use crate::plan::{Item, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
         let mut gaps = ignored_negations(self.registry, &self.project.root, task);
-        for item in &task.items {
-            match item {
-                Item::All { action, members } => {
-                    for member in members {
-                        gaps.extend(self.gaps_of_action(task, action, member, None, &[]));
-                    }
-                }
-                Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
-                    if let StepNode::Step(step) = node
-                        && let Some(member) = task.member_of(step)
-                    {
-                        gaps.extend(self.gaps_of_action(
-                            task,
-                            &step.action,
-                            member,
-                            Some(step),
-                            path,
-                        ));
-                    }
-                }),
-                _ => {}
+        task.visit_actions(|path, action, member, step| {
+            if let Some(member) = member {
+                let step = step.map(Arc::as_ref);
+                gaps.extend(self.gaps_of_action(task, action, member, step, path));
             }
-        }
+        });
         if let (Some(cluster), Command::Test) = (task.whole_cluster(), command) {
             gaps.extend(self.unverified_tests(task, cluster));
             gaps.extend(self.unconverged_members(task, cluster));

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::matrix::{Instance, Kind, each};
+use crate::matrix::{Instance, Kind};
 use crate::plan::obstacle::Obstacle;
 use crate::plan::planner::Planner;
-use crate::plan::{Item, Task, plugin_context};
+use crate::plan::{Task, plugin_context};
 
 impl Planner<'_> {
     /// Notes the hosts in `task`.
@@ -17,17 +17,11 @@ impl Planner<'_> {
                 .installer()
         };
         let mut installed: Vec<&Arc<Instance>> = Vec::new();
-        for item in &task.items {
-            match item {
-                Item::All { action, members } if action.form.installs_host => {
-                    installed.extend(members);
-                }
-                Item::Step { node, .. } => each(node, &mut |step| {
-                    installed.extend(task.member_of(step).filter(|_| step.form().installs_host));
-                }),
-                _ => {}
+        task.visit_actions(|_, action, member, _| {
+            if action.form.installs_host {
+                installed.extend(member);
             }
-        }
+        });
         installed.retain(|it| installer(it).is_some());
         let mut by_driver: BTreeMap<&str, Vec<&Arc<Instance>>> = BTreeMap::new();
         for member in installed {

@@ -83,7 +83,7 @@ impl Maker {
     /// `step` has run, or runs beside the following steps.
     pub fn beside(&mut self, step: &Step) {
         self.may_have |=
-            Local::inspect(step, |local| local.missing(&self.root).is_none()) == Some(true);
+            Local::of_step(step).is_some_and(|local| local.missing(&self.root).is_none());
     }
 
     fn hooks(
@@ -118,10 +118,8 @@ impl Maker {
 
     /// What the command of a `run` step needs and is not there.
     pub fn run(&self, step: &Step) -> Option<Obstacle> {
-        Local::inspect(step, |local| self.check_command(local, &step.text))?
-    }
-
-    fn check_command(&self, local: &Local<'_>, text: &str) -> Option<Obstacle> {
+        let local = Local::of_step(step)?;
+        let text = &step.text;
         if let Some(problem) = banquet_sdk_tools::os::find_shell_problem(local.command) {
             return Some(Obstacle::new(format!("`{text}`: {problem}"), Vec::new()).in_files());
         }
@@ -167,16 +165,18 @@ struct Local<'a> {
     at: [String; 2],
 }
 
-impl Local<'_> {
-    /// Calls `inspect` with the command of a step that changes the workstation.
-    fn inspect<T>(step: &Step, inspect: impl FnOnce(&Local<'_>) -> T) -> Option<T> {
-        let behavior = step.form().changes_workstation.then(|| step.behavior())?;
-        let command = behavior.command()?;
-        Some(inspect(&Local {
+impl<'a> Local<'a> {
+    /// The command of `step`, if it changes the workstation.
+    fn of_step(step: &'a Step) -> Option<Self> {
+        if !step.form().changes_workstation {
+            return None;
+        }
+        let command = step.behavior().command()?;
+        Some(Self {
             command: command.line,
             cwd: command.cwd,
             at: ["/command".into(), "/cwd".into()],
-        }))
+        })
     }
 
     /// What is missing below `root`, with the pointer of the setting that names it.

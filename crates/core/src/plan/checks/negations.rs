@@ -7,10 +7,10 @@ use banquet_sdk_tools::os::find_lossy_operator;
 use banquet_sdk_tools::script::IgnoredFailure;
 use serde_json::Value;
 
-use crate::matrix::{Action, Instance, Step, StepNode};
+use crate::matrix::{Action, Instance, Step};
+use crate::plan::Task;
 use crate::plan::command_text::{deciding_command, local_directory, posix_command};
 use crate::plan::task::Gap;
-use crate::plan::{Item, Task};
 use crate::registry::Registry;
 
 pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -> Vec<Gap> {
@@ -47,32 +47,24 @@ pub(super) fn ignored_negations(registry: &Registry, root: &Path, task: &Task) -
             is_list: found.is_list,
         });
     };
-    for item in &task.items {
-        match item {
-            Item::All { action, members } if action.form.runs_tests => {
-                for member in members {
-                    add(&[], find(action, Some(member), None), None);
-                }
-            }
-            Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
-                if let StepNode::Step(step) = node
-                    && step.checks()
-                    && !step.form().provisions
-                {
-                    let member = task.member_of(step).map(AsRef::as_ref);
-                    add(path, find(&step.action, member, Some(step)), None);
-                    if let Some((line, None)) =
-                        deciding_command(registry, &step.action, member, Some(step))
-                        && let Some(operator) = find_lossy_operator(&line)
-                    {
-                        let step = path.to_vec();
-                        gaps_of_cmd.push(Gap::IgnoredByCmd { step, operator });
-                    }
-                }
-            }),
-            _ => {}
+    task.visit_actions(|path, action, member, step| {
+        let member = member.map(AsRef::as_ref);
+        let step = step.map(AsRef::as_ref);
+        let is_check = step.map_or(action.form.runs_tests, |step: &Step| {
+            step.checks() && !action.form.provisions
+        });
+        if !is_check {
+            return;
         }
-    }
+        add(path, find(action, member, step), None);
+        if step.is_some()
+            && let Some((line, None)) = deciding_command(registry, action, member, step)
+            && let Some(operator) = find_lossy_operator(&line)
+        {
+            let step = path.to_vec();
+            gaps_of_cmd.push(Gap::IgnoredByCmd { step, operator });
+        }
+    });
     for member in task
         .subject
         .members()
