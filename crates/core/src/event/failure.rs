@@ -187,6 +187,11 @@ impl Failure {
         self
     }
 
+    pub(crate) fn with_hints(mut self, hints: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.hints.extend(hints.into_iter().map(Into::into));
+        self
+    }
+
     /// Whether all steps passed, and a warning failed the task.
     pub fn is_weak_pass(&self) -> bool {
         matches!(self.kind, FailureKind::Warning | FailureKind::Gate)
@@ -263,6 +268,12 @@ impl From<crate::registry::Unknown> for Failure {
 impl From<banquet_sdk::Error> for Failure {
     fn from(error: banquet_sdk::Error) -> Self {
         Self::of(Cause::Infrastructure, error)
+    }
+}
+
+impl From<tokio::task::JoinError> for Failure {
+    fn from(error: tokio::task::JoinError) -> Self {
+        Self::new(Cause::Internal, error.to_string())
     }
 }
 

@@ -12,7 +12,6 @@ use crate::event::{Decision, Shard};
 
 /// For [`Session::start_controlled`](crate::Session::start_controlled).
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Control {
     /// The id of the run. The default is a new one.
     pub id: Option<RunId>,

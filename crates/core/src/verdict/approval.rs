@@ -8,7 +8,6 @@ use crate::event::{Decision, EventKind};
 
 /// One question to a person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Approval {
     /// Counts the questions of the run from 1.
     pub number: u32,

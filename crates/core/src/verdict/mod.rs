@@ -12,8 +12,6 @@ mod of;
 mod part;
 pub mod progress;
 pub mod rules;
-// Shared with the command line. Other programs use `kitchen report --judge`.
-#[doc(hidden)]
 pub mod stored;
 pub mod text;
 

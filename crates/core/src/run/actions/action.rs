@@ -138,8 +138,7 @@ async fn hooked(
     // A step that the tests requested may have changed `last_action`. In the old copy, `note` could set
     // it to the value that it has there, which is no change and would not be stored.
     if scope.step_socket.is_some() {
-        let saved = state.checkpoint();
-        ended = ended.and(saved.map_err(|error| Failure::of(Cause::Infrastructure, error)));
+        ended = ended.and(state.checkpoint().map_err(Failure::from));
         state = member.state();
     }
     if let Some(access) = access {
@@ -242,8 +241,5 @@ fn note(
             state.set("last_error", mask(first));
         }
     }
-    let saved = state
-        .checkpoint()
-        .map_err(|error| Failure::of(Cause::Infrastructure, error));
-    ended.and(saved)
+    ended.and(state.checkpoint().map_err(Failure::from))
 }

@@ -91,15 +91,11 @@ pub(crate) async fn collect_path(
             .exec(&member.instance.shell().exists(path), &Discard)
             .await;
         let is_missing = exists.is_ok_and(|status| status.0 == 1);
-        let failure = Failure::of(Cause::Infrastructure, error);
-        return Err(if is_missing {
-            Failure {
-                cause: Cause::Verify,
-                ..failure
-            }
-        } else {
-            failure
-        });
+        let mut failure = Failure::from(error);
+        if is_missing {
+            failure.cause = Cause::Verify;
+        }
+        return Err(failure);
     }
     let parent = directory(job, below)?;
     let (original, target) = (arrival.join(name), parent.join(name));

@@ -102,12 +102,10 @@ impl CrashService<'_> {
     }
 
     async fn await_reaction(&self, crashed: &Launch) -> Result<(), Failure> {
-        let (
-            main,
-            Restartable {
-                job, member, scope, ..
-            },
-        ) = (&self.main, &self.main);
+        let main = &self.main;
+        let Restartable {
+            job, member, scope, ..
+        } = main;
         let Some(entry) = self.ledger_entry() else {
             return Ok(());
         };

@@ -114,7 +114,7 @@ impl<'a> Machine<'a> {
     }
 
     pub fn has_main_process(&self) -> bool {
-        let driver = self.registry().builtin_driver(&self.instance().driver.name);
+        let driver = self.job.builtin_driver(self.instance());
         let main = driver.and_then(|it| it.main_process());
         main.is_some_and(|it| it.has_main_process(&quiet_context(self.job, self.member)))
     }

@@ -82,12 +82,11 @@ impl RunNode for Job<'_> {
 
 impl<'a> Tries<'a> {
     fn of(job: &'a Job<'a>, node: &'a StepNode, scope: &Scope) -> Self {
-        let place = job.place_of_node(node, scope);
         Self {
             job,
             node,
             options: node.options(),
-            place,
+            place: job.place_of_node(node, scope),
             title: title(node),
             attempts: AtomicU32::new(0),
         }

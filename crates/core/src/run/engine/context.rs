@@ -12,7 +12,7 @@ use super::expression::has_expressions;
 use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
-use crate::event::{Cause, Failure};
+use crate::event::Failure;
 use crate::matrix::{Instance, Kind};
 use crate::plan::{self, name_peers_file};
 use crate::run::events::sink::Printed;
@@ -103,7 +103,7 @@ pub(crate) async fn context(
             Ok(prefix) => prefix,
             // Where the machine is not there yet, nothing leads to it.
             Err(_) if state.str("last_action").is_none() => Vec::new(),
-            Err(error) => return Err(Failure::of(Cause::Infrastructure, error)),
+            Err(error) => return Err(error.into()),
         };
     }
     Ok(cx)
@@ -218,7 +218,8 @@ fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<
     if !is_enabled || !user_code || !has_expressions(section) {
         return Ok(section.clone());
     }
-    job.expressions(Some(&work.instance), work.rolling)
+    let rolling = work.step.as_ref().is_some_and(|step| step.rolling);
+    job.expressions(Some(&work.instance), rolling)
         .with_ports(scope)
         .section(section, &work.overrides)
 }

@@ -338,7 +338,7 @@ impl Dispatcher<'_> {
             let waited = self.run.stop.soon.run_until_cancelled(waiting).await;
             waited.ok_or_else(Failure::interrupted)?
         };
-        let lock = Arc::new(taken.map_err(Failure::from)?);
+        let lock = Arc::new(taken?);
         locks.insert(name.into(), Arc::downgrade(&lock));
         Ok(lock)
     }

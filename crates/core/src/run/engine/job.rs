@@ -153,8 +153,7 @@ impl<'a> Job<'a> {
             if let Some(made) = member.as_made(&run.kitchen.registry) {
                 if ours && !destroys {
                     let (message, hints) = made_otherwise(instance, &made);
-                    let failure = Failure::new(Cause::Config, message);
-                    return Err(hints.into_iter().fold(failure, Failure::hint));
+                    return Err(Failure::new(Cause::Config, message).with_hints(hints));
                 }
                 otherwise.push(made);
             }
@@ -312,6 +311,10 @@ impl<'a> Job<'a> {
         Ok(self.registry().driver(&member.instance.driver.name)?)
     }
 
+    pub fn builtin_driver(&self, instance: &Instance) -> Option<&'a Arc<dyn Driver>> {
+        self.registry().builtin_driver(&instance.driver.name)
+    }
+
     /// Whether the machine is the workstation itself, which is never written to unasked.
     pub fn is_workstation(&self, instance: &Instance) -> bool {
         let driver = self.run.kitchen.registry.driver(&instance.driver.name);
@@ -340,8 +343,7 @@ impl<'a> Job<'a> {
 
     /// The driver of `instance`, if it applies modules.
     pub fn modules(&self, instance: &Instance) -> Option<&'a dyn Modules> {
-        let driver = self.registry().builtin_driver(&instance.driver.name);
-        driver?.modules()
+        self.builtin_driver(instance)?.modules()
     }
 
     /// The member that a step names.
@@ -397,10 +399,7 @@ impl<'a> Job<'a> {
                 Failure::new(Cause::Internal, format!("{}: no member {suite}", step.text))
             })?;
             let lives = member.must_live(&step.text).map(|()| member);
-            lives.map_err(|failure| Failure {
-                hints: failure.hints,
-                ..Failure::refusal(failure.message)
-            })
+            lives.map_err(|failure| Failure::refusal(failure.message).with_hints(failure.hints))
         };
         let group = |group: &Vec<String>| group.iter().map(member).collect();
         step.groups.iter().map(group).collect()

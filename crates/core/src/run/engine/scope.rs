@@ -18,7 +18,7 @@ use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::misread_script;
 
 /// The limits of a piece of work, and its step.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Scope {
     /// Path of the step; empty outside steps.
     pub step: Vec<usize>,
@@ -64,20 +64,8 @@ pub(crate) struct Enough {
 impl Scope {
     pub fn new(cancel: &CancellationToken) -> Self {
         Self {
-            step: Vec::new(),
-            deadline: None,
-            limit: None,
             cancel: cancel.clone(),
-            enough: None,
-            in_force: None,
-            mistake: None,
-            captured: None,
-            may_fail: false,
-            is_single_probe: false,
-            misread: None,
-            seat: None,
-            forwarded: None,
-            step_socket: None,
+            ..Self::default()
         }
     }
 

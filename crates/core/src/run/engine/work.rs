@@ -20,8 +20,6 @@ pub(crate) struct Work {
     pub idempotent: bool,
     /// Where files are compared: the paths that may change.
     pub files_except: Option<Vec<String>>,
-    /// Whether it is part of a turn of `rolling`.
-    pub rolling: bool,
     pub step: Option<Arc<Step>>,
     /// Set if the user's code comes from a release, and not from the working tree.
     pub checkout: Option<Arc<Checkout>>,
@@ -37,7 +35,6 @@ impl Work {
             tests: task.sought(instance, None),
             idempotent: false,
             files_except: None,
-            rolling: false,
             step: None,
             checkout: None,
         }
@@ -58,7 +55,6 @@ impl Work {
         work.tests = task.sought(instance, Some(step));
         work.idempotent = step.options.idempotent;
         work.files_except.clone_from(&step.options.files_except);
-        work.rolling = step.rolling;
         work.step = Some(step.clone());
         work
     }

@@ -164,7 +164,7 @@ impl Sink {
         }
     }
 
-    fn mask_failure(&self, failure: &mut Failure) {
+    pub fn mask_failure(&self, failure: &mut Failure) {
         self.mask_text(&mut failure.message);
         self.mask_all(&mut failure.hints);
     }

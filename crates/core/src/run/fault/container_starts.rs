@@ -19,9 +19,7 @@ const NOTICE: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(25);
 
 fn find_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<(&'a dyn MainProcess, Context)> {
-    let driver = job
-        .registry()
-        .builtin_driver(&member.instance.driver.name)?;
+    let driver = job.builtin_driver(&member.instance)?;
     Some((driver.main_process()?, quiet_context(job, member)))
 }
 

@@ -3,7 +3,7 @@
 use banquet_sdk::ErrorKind;
 use banquet_sdk_tools::tasks::join_all;
 
-use crate::event::{Cause, Failure};
+use crate::event::Failure;
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
@@ -50,8 +50,7 @@ pub(super) async fn inspect_holder(job: &Job<'_>, member: &Member) {
             .await
         && error.kind != ErrorKind::Cancelled
     {
-        let failure = Failure::of(Cause::Infrastructure, error.while_doing(name));
-        locked(&member.lost_holder).get_or_insert(failure);
+        locked(&member.lost_holder).get_or_insert(error.while_doing(name).into());
     }
 }
 

@@ -16,7 +16,7 @@ use super::holders::inspect_holder;
 use super::link_effect::PeerSet;
 use super::report::{report_healed, report_set};
 use super::rules::{Network, Rules};
-use crate::event::{Cause, Failure};
+use crate::event::Failure;
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::api::traits::Fault;
 use crate::run::engine::context::driver_context;
@@ -93,7 +93,7 @@ async fn check_coverage(
         .into_iter()
         .flat_map(|it| network.rules_of(&it.instance.name, faults).gaps);
     match gaps.next() {
-        Some(gap) => Err(Failure::of(Cause::Infrastructure, gap)),
+        Some(gap) => Err(gap.into()),
         None => Ok(has_changed),
     }
 }

@@ -45,10 +45,7 @@ impl<'a> Restartable<'a> {
         member: &'a Member,
         scope: &'a Scope,
     ) -> Option<Self> {
-        let driver = job
-            .registry()
-            .builtin_driver(&member.instance.driver.name)?;
-        let driver = driver.main_process()?;
+        let driver = job.builtin_driver(&member.instance)?.main_process()?;
         let cx = if is_service(job, member) {
             quiet_context(job, member)
         } else {
@@ -110,11 +107,6 @@ impl<'a> Restartable<'a> {
     /// Like [`Self::track`], for a member that is starting.
     pub fn expect_restarts(&self, known: &str) {
         self.job.services.set_starting(self.suite(), true);
-        self.track(known);
-    }
-
-    /// From now on, [`Self::catch_up`] acts on every launch but `known`.
-    pub fn track(&self, known: &str) {
         self.job.services.follow(self.suite(), known);
     }
 
@@ -203,7 +195,8 @@ pub(super) async fn with_policy(
     let _excuse = job.services.excuse(service.suite());
     service.expect_restarts(&service.launch().await?.id);
     starting.await?;
-    service.track(&service.launch().await?.id);
+    let launch = service.launch().await?;
+    job.services.follow(service.suite(), &launch.id);
     // It may have restarted since it got its rules.
     links::relink(job, member, scope).await
 }

@@ -31,7 +31,7 @@ pub(crate) async fn connect(
     state: &State,
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
-    let driver = job.registry().builtin_driver(&work.instance.driver.name);
+    let driver = job.builtin_driver(&work.instance);
     let Some(driver) = driver.filter(|it| it.modules().is_some()) else {
         return connect_to_machine(job, member, work, state, scope).await;
     };

@@ -17,13 +17,13 @@ const CONSOLE_INTERVAL: Duration = Duration::from_secs(1);
 const POWER_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(crate) fn has_hypervisor(job: &Job<'_>, member: &Member) -> bool {
-    let driver = job.registry().builtin_driver(&member.instance.driver.name);
+    let driver = job.builtin_driver(&member.instance);
     driver.is_some_and(|it| it.hypervisor().is_some())
 }
 
 /// Returns when the guest of `member` has switched itself off. Never, without a hypervisor.
 pub(crate) async fn guest_is_off(job: &Job<'_>, member: &Member) -> Failure {
-    let driver = job.registry().builtin_driver(&member.instance.driver.name);
+    let driver = job.builtin_driver(&member.instance);
     let Some(driver) = driver.filter(|it| it.hypervisor().is_some()) else {
         return std::future::pending().await;
     };
@@ -75,7 +75,7 @@ pub(crate) async fn with_consoles<T>(job: &Job<'_>, work: impl Future<Output = T
 
 /// A console that cannot be read is no reason to fail a test.
 async fn forward_console(job: &Job<'_>, member: &Member) {
-    let driver = job.registry().builtin_driver(&member.instance.driver.name);
+    let driver = job.builtin_driver(&member.instance);
     let Some(hypervisor) = driver.and_then(|it| it.hypervisor()) else {
         return;
     };

@@ -1,7 +1,7 @@
 //! The members of a job, found by name and suite, and what all of them know of each other.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Peer, Peers, Target};
 use banquet_sdk_tools::no_proxy;
@@ -10,6 +10,7 @@ use super::member::Member;
 use crate::event::{Cause, Failure};
 use crate::matrix::Instance;
 use crate::plan::{MemberPort, NamedPorts};
+use crate::run::mutex::locked;
 
 /// The machines of a cluster, or one instance alone.
 pub(crate) struct Members {
@@ -142,8 +143,7 @@ impl Members {
 
     /// What all know of the living members since the last [`look_around`](Self::look_around).
     pub fn known(&self) -> Arc<Known> {
-        let known = self.known.lock();
-        known.unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.known).clone()
     }
 
     /// Learns who lives, and from `target` where each is, if that can be known.
@@ -161,7 +161,7 @@ impl Members {
         }
         let target = |member: &Member| Some((member.instance.suite.clone(), target(member)?));
         known.targets = Arc::new(self.living().filter_map(target).collect());
-        *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(known);
+        *locked(&self.known) = Arc::new(known);
     }
 }
 

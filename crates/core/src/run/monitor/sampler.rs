@@ -30,7 +30,7 @@ const CONCURRENT_READINGS: usize = 16;
 pub(super) async fn open_monitors(job: &Job<'_>, effort: Effort) {
     let mut instruments = job.monitor.instruments.lock().await;
     for member in job.members.iter() {
-        let driver = job.registry().builtin_driver(&member.instance.driver.name);
+        let driver = job.builtin_driver(&member.instance);
         if let Some(monitoring) = driver.and_then(|it| it.monitoring()) {
             instruments.insert(member.instance.name.clone(), monitoring.monitor(effort));
             job.monitor

@@ -9,7 +9,7 @@ use banquet_sdk_tools::tasks::{join_all, spawn_blocking};
 use futures::FutureExt;
 
 use super::members::{find_checkout, read_release, store_release};
-use crate::event::{Cause, Failure};
+use crate::event::Failure;
 use crate::matrix::{Action, Form, StepNode};
 use crate::run::actions::action::action_of_fault;
 use crate::run::engine::group::with_batches;
@@ -52,10 +52,7 @@ pub(super) async fn list_changes(
                 let differing = kinds.into_iter().filter(|(_, differs)| *differs);
                 differing.map(|(kind, _)| kind.to_owned()).collect()
             });
-            let changes = changes
-                .await
-                .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?;
-            by_release.insert(words.clone(), changes);
+            by_release.insert(words.clone(), changes.await?);
         }
         all.push(by_release[&words].clone());
     }

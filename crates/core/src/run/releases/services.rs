@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use banquet_sdk::releases::{DeployOptions, Layout, Participant, Release, Releases};
-use banquet_sdk::{Context, ErrorKind, Power, State};
+use banquet_sdk::{Context, Power, State};
 
 use super::members::store_release;
 use super::updates::find_driver;
@@ -22,6 +22,7 @@ use crate::run::members::member::Member;
 use crate::run::members::service;
 use crate::run::monitor::checkpoints;
 use crate::run::services::health::mask_variables;
+use crate::run::services::update::update_failure;
 use crate::run::services::uptime::require_uptime;
 
 const ADDED: &str = "added";
@@ -255,12 +256,7 @@ impl<'a> ServiceMove<'a> {
             }
         }
         job.look_around();
-        deployed.map_err(|error| {
-            let is_verdict = error.kind == ErrorKind::Action;
-            let failure = Failure::of(Cause::Converge, error);
-            scope.capture(None, &failure.message);
-            failure.with_verdict(is_verdict)
-        })?;
+        deployed.map_err(|error| update_failure(error, scope))?;
         Ok(touched)
     }
 

@@ -52,10 +52,7 @@ impl ReleaseTable {
                 &platform,
             ))
         });
-        let checkout = reading
-            .await
-            .map_err(|error| Failure::new(Cause::Internal, error.to_string()))??;
-        let checkout = Arc::new(checkout);
+        let checkout = Arc::new(reading.await??);
         known.insert(words.into(), checkout.clone());
         Ok(checkout)
     }

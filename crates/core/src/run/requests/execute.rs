@@ -107,22 +107,20 @@ impl<'a> Requester<'a> {
     }
 
     pub async fn refuse_invalid(&self, message: String, hints: Vec<String>) -> StepReply {
-        let failure = Failure {
-            hints,
-            ..Failure::new(Cause::Config, message)
-        };
+        let failure = Failure::new(Cause::Config, message).with_hints(hints);
         StepReply {
             is_invalid: true,
             ..self.refuse(failure).await
         }
     }
 
-    async fn refuse(&self, failure: Failure) -> StepReply {
+    async fn refuse(&self, mut failure: Failure) -> StepReply {
         let place = self.job.place_of_subject(self.scope);
         let message = format!("`kitchen step` was refused: {}", failure.message);
         self.job.send(EventKind::Warned { place, message }).await;
+        self.job.run.sink.mask_failure(&mut failure);
         StepReply {
-            failure: Some(self.mask_failure(&failure)),
+            failure: Some(failure),
             ..StepReply::default()
         }
     }
@@ -170,10 +168,8 @@ impl<'a> Requester<'a> {
             facts: &Facts::default(),
         };
         let obstacles = planner.single_step(self.cluster, node.clone()).obstacles;
-        obstacles.into_iter().next().map(|obstacle| Failure {
-            hints: obstacle.hints,
-            ..Failure::new(Cause::Config, obstacle.message)
-        })
+        let first = obstacles.into_iter().next()?;
+        Some(Failure::new(Cause::Config, first.message).with_hints(first.hints))
     }
 
     async fn run(&self, node: &StepNode, cancel: &CancellationToken) -> StepReply {
@@ -182,13 +178,14 @@ impl<'a> Requester<'a> {
         // The test that asks decides what a failure means.
         scope.may_fail = true;
         scope.captured = Some(output.clone());
-        let failure = self.run_in(node, &scope).await.err();
-        if let Some(failure) = &failure {
+        let mut failure = self.run_in(node, &scope).await.err();
+        if let Some(failure) = &mut failure {
             let is_check_result = failure.cause == Cause::Verify && node.checks();
             if !is_check_result && failure.cause != Cause::Interrupted {
                 let failure = failure.clone().prefixed("`kitchen step`");
                 locked(&self.failure).get_or_insert(failure);
             }
+            self.job.run.sink.mask_failure(failure);
         }
         let ids = self.faults.ids();
         let in_force = self.job.ledger.in_force();
@@ -199,7 +196,7 @@ impl<'a> Requester<'a> {
             in_force: in_force
                 .map(|fault| self.mask(&describe_fault(fault)))
                 .collect(),
-            failure: failure.map(|failure| self.mask_failure(&failure)),
+            failure,
             is_invalid: false,
         }
     }
@@ -235,14 +232,6 @@ impl<'a> Requester<'a> {
 
     fn mask(&self, text: &str) -> String {
         self.job.run.sink.secrets.mask(text).into_owned()
-    }
-
-    fn mask_failure(&self, failure: &Failure) -> Failure {
-        Failure {
-            message: self.mask(&failure.message),
-            hints: failure.hints.iter().map(|hint| self.mask(hint)).collect(),
-            ..*failure
-        }
     }
 }
 

@@ -31,7 +31,6 @@ pub(super) struct StepRequest {
 
 /// The result of a requested step. Secrets in it are masked.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StepReply {
     /// The title of the step.
     pub title: String,

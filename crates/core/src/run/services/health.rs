@@ -20,10 +20,7 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// The driver of `member`, if that runs services.
 pub(crate) fn service_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a dyn Services> {
-    let driver = job
-        .registry()
-        .builtin_driver(&member.instance.driver.name)?;
-    driver.services()
+    job.builtin_driver(&member.instance)?.services()
 }
 
 pub(crate) fn is_service(job: &Job<'_>, member: &Member) -> bool {
@@ -153,9 +150,7 @@ pub(crate) async fn explain_failure(
                 return failure;
             }
             let indented = lines.iter().map(|line| format!("  {line}"));
-            let mut failure = failure.hint(OUTPUT_HEADING);
-            failure.hints.extend(indented);
-            failure
+            failure.hint(OUTPUT_HEADING).with_hints(indented)
         }
     }
 }

@@ -9,11 +9,8 @@ use crate::run::members::member::Member;
 use crate::run::mutex::locked;
 
 fn find_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a dyn MainProcess> {
-    let driver = job
-        .registry()
-        .builtin_driver(&member.instance.driver.name)
-        .filter(|_| is_service(job, member))?;
-    driver.main_process()
+    let driver = job.builtin_driver(&member.instance);
+    driver.filter(|_| is_service(job, member))?.main_process()
 }
 
 async fn read_launch(job: &Job<'_>, member: &Member) -> Option<Launch> {

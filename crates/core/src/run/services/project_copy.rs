@@ -154,7 +154,7 @@ pub(in crate::run) async fn apply_review<T>(
     }
     match result {
         // Clients of the engine's API may not print its message.
-        Err(failure) => Err(review.refusals.into_iter().fold(failure, Failure::hint)),
+        Err(failure) => Err(failure.with_hints(review.refusals)),
         Ok(value) => {
             for refusal in &review.refusals {
                 job.warn(refusal).await;

@@ -1,6 +1,6 @@
 //! The converge of a service: its driver creates it again if its definition has changed.
 
-use banquet_sdk::{Changes, ErrorKind, State};
+use banquet_sdk::{Changes, Error, ErrorKind, State};
 
 use super::faults::report_no_effect;
 use super::health::{mask_variables, service_driver};
@@ -47,12 +47,7 @@ pub(crate) async fn update_service(
     job.services.set_updating(&instance.suite, true);
     let updated = services.update(&cx, state, &settings).await;
     member.connection.forget().await;
-    let changes = updated.map_err(|error| {
-        let is_verdict = error.kind == ErrorKind::Action;
-        let failure = Failure::of(Cause::Converge, error);
-        scope.capture(None, &failure.message);
-        failure.with_verdict(is_verdict)
-    })?;
+    let changes = updated.map_err(|error| update_failure(error, scope))?;
     job.services.set_updating(&instance.suite, false);
     job.services.set_ended(&instance.suite, false);
     if !work.idempotent {
@@ -73,4 +68,11 @@ pub(crate) async fn update_service(
         report_no_effect(job, scope, message, help).await;
     }
     Ok(Some(changes))
+}
+
+/// The failure of a step whose driver could not update its services.
+pub(crate) fn update_failure(error: Error, scope: &Scope) -> Failure {
+    let is_verdict = error.kind == ErrorKind::Action;
+    scope.capture(None, &error.message);
+    Failure::of(Cause::Converge, error).with_verdict(is_verdict)
 }

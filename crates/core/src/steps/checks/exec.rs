@@ -100,11 +100,9 @@ impl Execute for Exec {
         let status = connection.exec(&exec, &output).await?;
         scope.capture(Some(status.0), "");
         scope.check_scripts()?;
-        if let Err(mut failure) = output.check_exit(cx.step, status) {
-            failure.hints.extend(
-                first_line::on_machine(context.shell(), &command, &*connection, status).await,
-            );
-            return Err(failure);
+        if let Err(failure) = output.check_exit(cx.step, status) {
+            let why = first_line::on_machine(context.shell(), &command, &*connection, status).await;
+            return Err(failure.with_hints(why));
         }
         output.check_output(cx)
     }

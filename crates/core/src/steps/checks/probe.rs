@@ -241,11 +241,8 @@ impl FailedRun {
             || matches!(self.exit_code, Some(126 | 127))
     }
 
-    fn add_output_to(&self, mut failure: Failure) -> Failure {
-        failure
-            .hints
-            .extend(self.last_lines.iter().map(|it| format!("  check | {it}")));
-        failure
+    fn add_output_to(&self, failure: Failure) -> Failure {
+        failure.with_hints(self.last_lines.iter().map(|it| format!("  check | {it}")))
     }
 }
 
@@ -319,7 +316,11 @@ impl ProbeStep {
         };
         let action = match own.suite {
             Some(_) => Action::exec(command),
-            None => Action::new(Run::in_release(command, self.release.clone())),
+            None => Action::new(Run {
+                command,
+                release: self.release.clone(),
+                ..Run::default()
+            }),
         };
         vec![Arc::new(Step {
             action,

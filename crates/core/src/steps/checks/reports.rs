@@ -62,9 +62,7 @@ impl Reports {
         let exit = exit.map_err(|it| it.with_verdict(false));
         let cases = match self.read(directory, output) {
             Ok(cases) => cases,
-            Err(error) => {
-                return exit.and(Err(Failure::of(Cause::Verify, error).with_verdict(false)));
-            }
+            Err(error) => return exit.and(Err(Failure::of(Cause::Verify, error))),
         };
         for case in &cases {
             if case.status == CaseStatus::Failed {

@@ -128,14 +128,6 @@ impl Execute for Run {
 }
 
 impl Run {
-    pub fn in_release(command: String, release: Vec<String>) -> Self {
-        Self {
-            command,
-            release,
-            ..Self::default()
-        }
-    }
-
     async fn run_command(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (scope, workstation) = (cx.scope, cx.workstation());
         workstation.forget_checkpoints()?;

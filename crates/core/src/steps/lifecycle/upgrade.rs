@@ -137,7 +137,9 @@ impl Execute for Upgrade {
         ];
         let run = Run {
             environment: BTreeMap::from(variables.map(|(name, value)| (name.into(), value))),
-            ..Run::in_release(borrow_script(command, release, cx), self.to.clone())
+            command: borrow_script(command, release, cx),
+            release: self.to.clone(),
+            ..Run::default()
         };
         planned.hand_over(run.run(cx)).await
     }

@@ -8,6 +8,7 @@ use crate::event::NO_TEST;
 use crate::step::*;
 use crate::steps::checks::reports::check_cases;
 use crate::timeline::Observed;
+use crate::verdict::text::count_of;
 
 #[derive(Serialize)]
 pub(crate) struct Verify;
@@ -227,20 +228,13 @@ fn why_none(cx: &Context, lookup: &Lookup, skipped: &[TestCase]) -> String {
                 directory, files, ..
             }),
         ) => format!(
-            "{verifier} ran none of the {} in {}",
-            counted(files.len()),
+            "{verifier} ran none of the tests of {} in {}",
+            count_of(files.len(), "file"),
             shown(directory, &cx.root)
         ),
         (0, _) => format!("{verifier} reported none"),
         (1, _) => "the only one is skipped".into(),
         (many, _) => format!("all {many} are skipped"),
-    }
-}
-
-fn counted(files: usize) -> String {
-    match files {
-        1 => "tests of 1 file".into(),
-        many => format!("tests of {many} files"),
     }
 }
 

@@ -135,7 +135,7 @@ impl<'a> Client<'a> {
         let Ok(status) = timeout(limit, self.runner.exec(exec, &collector)).await else {
             return Ok(RunEnd::Failed(format!("no answer within {}", time(limit))));
         };
-        let ExitStatus(code) = status.map_err(|error| Failure::of(Cause::Infrastructure, error))?;
+        let ExitStatus(code) = status.map_err(Failure::from)?;
         let mut listing = collector.finish();
         if code == 0 {
             listing.mixed_line = listing.mixed_line.map(|line| self.quote(&line));

@@ -164,7 +164,7 @@ async fn take_in_turn(
         if let Some(server) = find_other_server(job, port).await {
             let message = format!("{} is in use by {server}", describe(port));
             let failure = Failure::new(Cause::Infrastructure, message).hint(STOP_HINT);
-            return Err(hints.iter().copied().fold(failure, Failure::hint));
+            return Err(failure.with_hints(hints.iter().copied()));
         }
     }
     take(job, wanted, locks)

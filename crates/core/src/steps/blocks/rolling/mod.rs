@@ -33,11 +33,7 @@ impl DeclareBlock for Rolling {
     };
 
     fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
-        reader.rolling(map, node, |rules, mut turns, back| {
-            let back_count = back.len();
-            turns.extend(back);
-            Block::new(Self { back_count, rules }, turns)
-        })
+        reader.rolling(map, node)
     }
 }
 

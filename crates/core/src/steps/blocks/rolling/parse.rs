@@ -5,14 +5,12 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
+use super::Rolling;
 use super::rules::Rollout;
 use crate::config::{Map, Node, Span, Value};
 use crate::matrix::steps::names::{is_pattern, meant};
 use crate::step::*;
 use crate::steps::blocks::sequence::Sequence;
-
-/// Makes the block from its rules, its turns and the steps that undo them.
-type MakeBlock = fn(Rollout, Vec<StepNode>, Vec<StepNode>) -> Block;
 
 /// The first three name the steps, and the others apply to the block.
 pub(super) const ROLLING_KEYS: &[Key] = keys! {
@@ -47,12 +45,7 @@ const OWN: [&str; ROLLING_KEYS.len() - 3] = key_names(ROLLING_KEYS.split_at(3).1
 
 impl Reader<'_> {
     /// A turn for each suite that `step` or `over` may mean.
-    pub(super) fn rolling(
-        &mut self,
-        map: &Map,
-        node: &Node,
-        make_block: MakeBlock,
-    ) -> Option<Parsed> {
+    pub(super) fn rolling(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         let entry = map.get("rolling")?;
         let span = entry.key;
         let keys = match entry.node.as_str() {
@@ -109,7 +102,7 @@ impl Reader<'_> {
             map,
             node,
             &["rolling"],
-            into_content(names, [turns, back], rules, span, make_block),
+            into_content(names, [turns, back], rules, span),
         )
     }
 
@@ -283,7 +276,6 @@ fn into_content(
     [turns, back]: [Vec<(String, Parsed)>; 2],
     rules: Rollout,
     span: Span,
-    make_block: MakeBlock,
 ) -> Content {
     let (count, written) = (
         turns.len(),
@@ -300,13 +292,19 @@ fn into_content(
             );
             cast.wrong.push((message, span));
         }
-        let [turns, back] = [0..count, count..content.children.len()].map(|range| {
-            range
-                .filter(|index| members.contains(&content.suites[*index]))
-                .filter_map(|index| content.children[index].on(cast))
-                .collect()
-        });
-        make_block(rules.clone(), turns, back)
+        let [mut turns, back]: [Vec<StepNode>; 2] =
+            [0..count, count..content.children.len()].map(|range| {
+                range
+                    .filter(|index| members.contains(&content.suites[*index]))
+                    .filter_map(|index| content.children[index].on(cast))
+                    .collect()
+            });
+        let rolling = Rolling {
+            back_count: back.len(),
+            rules: rules.clone(),
+        };
+        turns.extend(back);
+        Block::new(rolling, turns)
     });
     (content.suites, content.names) = (suites, written);
     content

@@ -41,9 +41,7 @@ impl RelayedRequest {
             body: body
                 .transpose()
                 .map_err(|error| Failure::new(Cause::Config, error.to_string()))?,
-            bytes: bytes
-                .map_err(|error| Failure::of(Cause::Config, error))?
-                .unwrap_or_default(),
+            bytes: bytes?.unwrap_or_default(),
             timeout,
         })
     }
@@ -60,8 +58,7 @@ impl RelayedRequest {
         let pacing = async move { pacer.run(|| self.send(&relay)).await };
         let task = AbortOnDropHandle::new(tasks::spawn(pacing));
         collector.run(beat, record, scope).await?;
-        task.await
-            .map_err(|error| Failure::new(Cause::Internal, error.to_string()))
+        Ok(task.await?)
     }
 
     /// Fails only if the relay does.

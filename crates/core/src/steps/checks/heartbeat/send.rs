@@ -169,18 +169,14 @@ fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat, trust: &Trust) -> Result<
             let line = cx.expand_command(line)?;
             return Ok(Request::Command(line));
         }
-        Probe::Tcp(target) => (
-            parse_target(&format!("http://{}", text(target)?))
-                .map_err(|error| Failure::of(Cause::Config, error))?,
-            None,
-        ),
+        Probe::Tcp(target) => (parse_target(&format!("http://{}", text(target)?))?, None),
         Probe::Http {
             url,
             method,
             status,
             body,
         } => {
-            let url = parse_url(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+            let url = parse_url(&text(url)?)?;
             let target = Target::from(&url);
             let question = Question {
                 method: method.clone(),

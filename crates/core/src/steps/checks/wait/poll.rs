@@ -153,8 +153,7 @@ impl Wanted {
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
             Condition::Http { url, status, body } => {
-                let url =
-                    parse_url(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+                let url = parse_url(&text(url)?)?;
                 let target = Target::from(&url).seen_by(&member.peer());
                 Self::Http {
                     question: Box::new(Question::get(cx, &url, &target, trust)?),

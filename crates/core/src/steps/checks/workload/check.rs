@@ -84,9 +84,7 @@ pub(super) async fn built_in(
         Failure::new(Cause::Verify, format!("check {name} is undecided: {why}"))
             .hint("A workload should read everything once more when its input ends.")
     };
-    let (verdict, unseen, stale_reads) = verdict
-        .await
-        .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?;
+    let (verdict, unseen, stale_reads) = verdict.await?;
     match verdict {
         Verdict::Holds(_) if let Some((_, step)) = unseen => {
             Err(undecided(format!("a key was not read after `{step}`")))

@@ -62,9 +62,7 @@ impl Apart {
         let mut apart = Self(None);
         let ended = apart.0.insert(tasks::spawn(work)).await;
         apart.0 = None;
-        ended
-            .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?
-            .map_err(|error| Failure::of(Cause::Infrastructure, error))
+        Ok(ended??)
     }
 }
 
