@@ -1,6 +1,7 @@
 //! Plans a run from the command line, executes it and shows it. All commands that change machines
 //! come through here.
 
+use std::collections::HashSet;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -23,7 +24,6 @@ use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, places, show};
 use crate::cli::{approval, provenance, records};
 use crate::report::stored::merge::store_attempt;
-use crate::report::terminal::compose::ComposeScreen;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -36,8 +36,6 @@ pub struct Run {
     pub out: Box<dyn Write + Send>,
     /// The options that leave out a part of the test, for the record.
     partial: Vec<String>,
-    /// Whether a terminal may show one row for each step of a cluster.
-    folds_steps: bool,
     /// The user who asked the server for it.
     by: Option<String>,
 }
@@ -107,7 +105,6 @@ impl Run {
             out: Box::new(io::stdout()),
             partial: Vec::new(),
             by: None,
-            folds_steps: false,
         }
     }
 
@@ -137,7 +134,7 @@ impl Run {
         run.options.require_tests = require_tests;
         run.options.gate = plan_options.gate;
         run.control.shard = shard;
-        run.folds_steps = !selection.clusters.is_empty()
+        run.report.folds_steps = !selection.clusters.is_empty()
             && pace.reporting.display.progress != Some(args::Progress::Plain)
             && !matches!(
                 command,
@@ -233,35 +230,26 @@ impl Run {
         self.record_provenance(session);
         let runtime = runtime()?;
         let inbox = self.inbox();
-        let details = show::RunDetails {
-            compose: compose_screen(&self.plan, session),
-            is_gate: self.options.gate,
-            folds_steps: self.folds_steps,
-        };
+        self.report.compose_containers = compose_containers(&self.plan, session);
+        self.report.is_gate = self.options.gate;
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);
         if let Some(inbox) = inbox {
             // It ends with the runtime.
             runtime.spawn(forward_stop_requests(inbox, stop.clone()).boxed());
         }
-        let renderer = show::show(
-            self.report,
-            details,
-            self.out,
-            runtime.handle().clone(),
-            events,
-        );
+        let renderer = show::show(self.report, self.out, runtime.handle().clone(), events);
         let summary = runtime.block_on_with_signals(run, &stop);
         let cause = renderer.join().unwrap_or(Some(Cause::Internal));
         Ok((cause.map_or(Exit::Success, Exit::from), summary.subjects))
     }
 }
 
-fn compose_screen(plan: &Plan, session: &Session) -> Option<ComposeScreen> {
+fn compose_containers(plan: &Plan, session: &Session) -> Option<HashSet<String>> {
     let members = || plan.tasks.iter().flat_map(|it| it.subject.members());
     let existing = members().filter(|it| session.machine(it).is_ok_and(|it| it.exists()));
     (members().next().is_some() && members().all(|it| it.is_compose_service()))
-        .then(|| ComposeScreen::new(existing.map(|it| it.name.clone()).collect()))
+        .then(|| existing.map(|it| it.name.clone()).collect())
 }
 
 /// The id and the store that `--served STORE/runs/ID` names.

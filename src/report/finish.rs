@@ -46,7 +46,8 @@ impl Report {
         }
         if !plain {
             let mut words =
-                ending::last_words(&verdict, &self.options.program, self.is_gate).into_iter();
+                ending::last_words(&verdict, &self.options.program, self.options.is_gate)
+                    .into_iter();
             if let Some(first) = words.next() {
                 self.say(event, &first, words.as_slice());
             }
@@ -103,7 +104,7 @@ impl Report {
             (Some(_), _)
                 if self.folded.is_some()
                     && self.progress.subjects.len() == 1
-                    && !self.has_separate_streams =>
+                    && !self.options.has_separate_streams =>
             {
                 More::Above
             }
@@ -114,7 +115,7 @@ impl Report {
             (None, None) => More::Nowhere,
         };
         for line in ending::failures(self.shown_progress(), more) {
-            let parts = if self.has_separate_streams {
+            let parts = if self.options.has_separate_streams {
                 vec![line]
             } else {
                 self.wrapped(&line)

@@ -15,6 +15,7 @@ pub(crate) mod sample;
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashSet;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -26,7 +27,6 @@ use banquet_core::verdict::progress::Progress;
 use banquet_sdk_tools::Secrets;
 pub use formats::Format;
 use formats::ci;
-pub use formats::ci::Options as CiOptions;
 pub(crate) use formats::links::workspace_root;
 pub(crate) use formats::{prepare, put};
 pub use lines::line::Level;
@@ -43,9 +43,10 @@ use terminal::live::Live;
 use terminal::printer::Printer;
 
 /// How a run is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Style {
     /// Line by line, as it comes.
+    #[default]
     Lines,
     /// Each subject as a whole when it has ended, the failed ones last.
     Blocks,
@@ -59,7 +60,7 @@ pub enum Style {
 }
 
 /// What a report needs to know beforehand.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Options {
     /// How the run is shown.
     pub style: Style,
@@ -85,6 +86,16 @@ pub struct Options {
     pub program: String,
     /// The build server that reads along.
     pub ci: ci::Options,
+    /// Whether nobody reads both streams together, so that each needs the reason of a failure.
+    pub has_separate_streams: bool,
+    /// Whether the run is a release gate.
+    pub is_gate: bool,
+    /// Whether a terminal may show one row for each step of a cluster.
+    pub folds_steps: bool,
+    /// If all members are Compose services: those that have a container already.
+    pub compose_containers: Option<HashSet<String>>,
+    /// The secrets of the run, and the number of their forms when it began.
+    pub secrets: Option<(Secrets, usize)>,
 }
 
 /// What is written to log files waits so long for more, so that it is written in few pieces.
@@ -99,13 +110,8 @@ pub struct Report {
     renderer: Renderer,
     printer: Printer,
     options: Options,
-    /// Whether nobody reads both streams together, so that each needs the reason of a failure.
-    pub(crate) has_separate_streams: bool,
-    pub(crate) is_gate: bool,
-    /// The secrets of the run, and the number of their forms when it began.
-    pub(crate) secrets: Option<(Secrets, usize)>,
     screen: Screen,
-    pub(crate) compose: Option<ComposeScreen>,
+    compose: Option<ComposeScreen>,
     /// Set if the live view shows one row for each step of a cluster.
     folded: Option<Folded>,
     logs: Option<Logs>,
@@ -138,14 +144,16 @@ impl Report {
                 .map_err(|error| writeln!(err, "$$$$$$ no log files are written: {error}"))
                 .ok()
         });
+        let is_folded = options.folds_steps
+            && options.style == Style::Live
+            && options.level == Level::Info
+            && options.ci.server == ci::Server::None;
+        let compose_containers = options.compose_containers.clone();
         Self {
             progress: Progress::default(),
             renderer: Renderer::default(),
             printer: Printer::new(options.level, options.colours, options.ci.server),
             options: options.clone(),
-            has_separate_streams: false,
-            is_gate: false,
-            secrets: None,
             screen: match options.style {
                 Style::Lines => Screen::Lines,
                 Style::Blocks => Screen::Blocks(Blocks::new(options.ci.server)),
@@ -153,8 +161,10 @@ impl Report {
                 Style::Quiet => Screen::Quiet,
                 Style::Json => Screen::Json,
             },
-            compose: None,
-            folded: None,
+            compose: compose_containers
+                .filter(|_| options.level > Level::Debug)
+                .map(ComposeScreen::new),
+            folded: is_folded.then(|| Folded::new(options.concurrent)),
             logs,
             record: None,
             groups: (options.style == Style::Lines && !options.concurrent)
@@ -163,17 +173,6 @@ impl Report {
             settled: Instant::now(),
             out: Box::new(io::BufWriter::new(out)),
             err,
-        }
-    }
-
-    /// Shows one row for each step of a cluster, if a person watches and has not asked for another level.
-    pub(crate) fn fold_steps(&mut self) {
-        let options = &self.options;
-        if options.style == Style::Live
-            && options.level == Level::Info
-            && options.ci.server == ci::Server::None
-        {
-            self.folded = Some(Folded::new(options.concurrent));
         }
     }
 
@@ -206,7 +205,7 @@ impl Report {
         }
         let abridged = self.renderer.abridged.take();
         let mut lines = abridged
-            .filter(|_| !self.has_separate_streams)
+            .filter(|_| !self.options.has_separate_streams)
             .unwrap_or(lines);
         if let Some(compose) = &mut self.compose {
             compose.filter(event, &mut lines);
@@ -303,7 +302,7 @@ impl Report {
         if let EventKind::StepFinished { place, .. } | EventKind::ActionFinished { place, .. } =
             &event.kind
             && !place.step.is_empty()
-            && !self.has_separate_streams
+            && !self.options.has_separate_streams
         {
             lines.retain(|line| line.level < Level::Error);
         }
@@ -359,7 +358,7 @@ impl Report {
 
     /// The secrets, if the run has learned of one that earlier lines may have.
     fn late_secrets(&self) -> Option<Secrets> {
-        let (secrets, at_start) = self.secrets.as_ref()?;
+        let (secrets, at_start) = self.options.secrets.as_ref()?;
         (secrets.count_forms() > *at_start).then(|| secrets.clone())
     }
 

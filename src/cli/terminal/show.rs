@@ -16,7 +16,6 @@ use tokio::time::MissedTickBehavior;
 use super::streams;
 use crate::cli::args::Common;
 use crate::report::formats::ci::{self, Server};
-use crate::report::terminal::compose::ComposeScreen;
 use crate::report::{Options, Report, SETTLE, Style};
 
 /// How often the live view is drawn.
@@ -58,8 +57,6 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
         logs: Some(kitchen.join("logs")),
         log_bytes: config::Report::default().log_bytes(),
         overwrite: common.log_overwrite.unwrap_or(true),
-        runs: None,
-        files: Vec::new(),
         columns: streams::columns(),
         program: file_variable() + &program(common.directory.as_deref()),
         ci: ci::Options {
@@ -67,6 +64,9 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
             summary: summary(server),
             ..ci::Options::default()
         },
+        // Build servers merge the two streams.
+        has_separate_streams: !ci && are_streams_separate(),
+        ..Options::default()
     }
 }
 
@@ -97,39 +97,20 @@ fn summary(server: Server) -> Option<PathBuf> {
     file.filter(|_| server == Server::Github).map(PathBuf::from)
 }
 
-/// What a report needs from the plan of a run.
-pub struct RunDetails {
-    pub compose: Option<ComposeScreen>,
-    pub is_gate: bool,
-    pub folds_steps: bool,
-}
-
 /// Reports events on `out` until their sender is gone; gives the most important cause of what failed.
 pub fn show(
-    options: Options,
-    details: RunDetails,
+    mut options: Options,
     out: Box<dyn Write + Send>,
     runtime: Handle,
     mut events: Receiver<Event>,
 ) -> JoinHandle<Option<Cause>> {
-    let secrets = super::mask::secrets().clone();
-    let known_at_start = secrets.count_forms();
+    let secrets = super::mask::secrets();
+    options.secrets = Some((secrets.clone(), secrets.count_forms()));
     std::thread::spawn(move || {
         let live = options.style == Style::Live;
         // An echoed `^C` would move the cursor, and a line of the live view would stay behind.
         let _quiet = live.then(InputMode::hide_control_keys);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
-        report.compose = details
-            .compose
-            .filter(|_| options.level > crate::report::Level::Debug);
-        report.is_gate = details.is_gate;
-        report.secrets = Some((secrets, known_at_start));
-        if details.folds_steps {
-            report.fold_steps();
-        }
-        // Build servers merge the two streams.
-        report.has_separate_streams =
-            options.ci.server == crate::report::formats::ci::Server::None && are_streams_separate();
         runtime.block_on(async {
             let mut redraw = tokio::time::interval(REDRAW);
             let mut settle = tokio::time::interval(SETTLE);

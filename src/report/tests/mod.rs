@@ -63,18 +63,10 @@ fn recorded(sample: &SampleRun) -> (tempfile::TempDir, Runs) {
 
 fn options() -> Options {
     Options {
-        style: Style::Lines,
-        level: Level::Info,
-        colours: false,
-        concurrent: false,
-        logs: None,
         log_bytes: u64::MAX,
         overwrite: true,
-        runs: None,
-        files: Vec::new(),
-        columns: None,
         program: "kitchen".into(),
-        ci: ci::Options::default(),
+        ..Options::default()
     }
 }
 

@@ -292,7 +292,7 @@ fn open_report(arguments: &Arguments, session: &Session, screen: &Screen) -> Rep
         files: Vec::new(),
         columns: None,
         program: "kitchen".into(),
-        ci: report::CiOptions::default(),
+        ..report::Options::default()
     };
     Report::new(&options, screen.stdout(), screen.stderr())
 }

@@ -28,6 +28,7 @@ fn report(server: Server, style: Style, colours: bool) -> report::Options {
             server,
             ..Options::default()
         },
+        ..report::Options::default()
     }
 }
 
