@@ -1,4 +1,4 @@
-//! Access to the place of an event, for steps that report on behalf of their parts.
+//! Access to the place of an event.
 
 use super::{EventKind, Place};
 
@@ -8,6 +8,30 @@ impl Place {
 }
 
 impl EventKind {
+    /// Where the event happened. None for `Attempted`, and for events of a whole run or subject.
+    pub fn place(&self) -> Option<&Place> {
+        match self {
+            Self::Warned { place, .. }
+            | Self::StepStarted { place, .. }
+            | Self::StepRetried { place, .. }
+            | Self::RoundFailed { place, .. }
+            | Self::StepFinished { place, .. }
+            | Self::ActionStarted { place, .. }
+            | Self::ActionRetried { place, .. }
+            | Self::ActionFinished { place, .. }
+            | Self::ApprovalRequested { place, .. }
+            | Self::ApprovalDecided { place, .. }
+            | Self::Collected { place, .. }
+            | Self::FaultSet { place, .. }
+            | Self::FaultHealed { place, .. }
+            | Self::HeartbeatSampled { place, .. }
+            | Self::HeartbeatFinished { place, .. }
+            | Self::TestFinished { place, .. }
+            | Self::Printed { place, .. } => Some(place),
+            _ => None,
+        }
+    }
+
     pub(crate) fn place_mut(&mut self) -> Option<&mut Place> {
         match self {
             Self::Warned { place, .. }

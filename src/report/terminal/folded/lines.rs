@@ -59,29 +59,6 @@ fn reports_trouble(note: &str) -> bool {
         .any(|word| TROUBLE.contains(&word))
 }
 
-/// The place of each event that has lines.
-pub(super) fn place_of(kind: &EventKind) -> Option<&Place> {
-    match kind {
-        EventKind::Warned { place, .. }
-        | EventKind::StepStarted { place, .. }
-        | EventKind::StepRetried { place, .. }
-        | EventKind::RoundFailed { place, .. }
-        | EventKind::StepFinished { place, .. }
-        | EventKind::ActionStarted { place, .. }
-        | EventKind::ActionRetried { place, .. }
-        | EventKind::ActionFinished { place, .. }
-        | EventKind::ApprovalRequested { place, .. }
-        | EventKind::ApprovalDecided { place, .. }
-        | EventKind::Collected { place, .. }
-        | EventKind::FaultSet { place, .. }
-        | EventKind::FaultHealed { place, .. }
-        | EventKind::HeartbeatFinished { place, .. }
-        | EventKind::TestFinished { place, .. }
-        | EventKind::Printed { place, .. } => Some(place),
-        _ => None,
-    }
-}
-
 /// The last output of the steps of one cluster, each line with the path of its step.
 #[derive(Default)]
 pub(super) struct Output {

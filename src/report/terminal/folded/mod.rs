@@ -13,7 +13,6 @@ use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
 
 use self::cluster::Cluster;
-use self::lines::place_of;
 pub(crate) use self::row::Shown;
 use crate::report::lines::line::Line;
 
@@ -56,8 +55,10 @@ impl Folded {
             EventKind::PassedWeakly { subject, .. } if self.clusters.contains_key(subject) => {
                 return Vec::new();
             }
+            // Samples are frequent, and have no lines.
+            EventKind::HeartbeatSampled { .. } => {}
             kind => {
-                if let Some(place) = place_of(kind)
+                if let Some(place) = kind.place()
                     && let Some(cluster) = self.clusters.get_mut(&place.subject)
                     && let Some(subject) = progress.subject(&place.subject)
                 {

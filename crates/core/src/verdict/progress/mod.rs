@@ -18,7 +18,6 @@ pub use running::Running;
 use tails::Tails;
 
 use subject::indices;
-use subject::place_of;
 pub use subject::{Done, Failed, Subject, Test};
 
 /// All subjects of a run.
@@ -116,8 +115,9 @@ impl Progress {
             }
             kind => {
                 self.forget(kind);
-                if let Some(subject) =
-                    place_of(kind).and_then(|place| self.subject_mut(&place.subject))
+                if let Some(subject) = kind
+                    .place()
+                    .and_then(|place| self.subject_mut(&place.subject))
                 {
                     subject.event(event.at, kind);
                 }

@@ -237,7 +237,7 @@ impl Subject {
                 });
             }
             _ => {
-                let part = place_of(kind).and_then(|place| self.part(place));
+                let part = kind.place().and_then(|place| self.part(place));
                 let title = part.map(|part| part.what.clone());
                 self.faults.event(at, kind, title.as_deref());
             }
@@ -422,28 +422,4 @@ pub(super) fn indices<T: Eq + Hash>(all: impl Iterator<Item = T>) -> HashMap<T, 
         found.entry(one).or_insert(index);
     }
     found
-}
-
-/// Where an event of one place happened.
-pub(super) fn place_of(kind: &EventKind) -> Option<&Place> {
-    match kind {
-        EventKind::Warned { place, .. }
-        | EventKind::StepStarted { place, .. }
-        | EventKind::StepRetried { place, .. }
-        | EventKind::RoundFailed { place, .. }
-        | EventKind::StepFinished { place, .. }
-        | EventKind::ActionStarted { place, .. }
-        | EventKind::ActionRetried { place, .. }
-        | EventKind::ActionFinished { place, .. }
-        | EventKind::ApprovalRequested { place, .. }
-        | EventKind::ApprovalDecided { place, .. }
-        | EventKind::Collected { place, .. }
-        | EventKind::FaultSet { place, .. }
-        | EventKind::FaultHealed { place, .. }
-        | EventKind::HeartbeatSampled { place, .. }
-        | EventKind::HeartbeatFinished { place, .. }
-        | EventKind::TestFinished { place, .. }
-        | EventKind::Printed { place, .. } => Some(place),
-        _ => None,
-    }
 }
