@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal, Write};
 
 use banquet_core::matrix::{Cluster, SelectError};
 use banquet_core::registry::Unknown;
+use banquet_core::run::Failure;
 use banquet_core::{config, inspect, plan, state};
 use banquet_sdk::{ErrorKind, wording};
 use miette::{Diagnostic, GraphicalReportHandler, GraphicalTheme};
@@ -154,6 +155,12 @@ impl From<banquet_sdk::Error> for CliError {
             ErrorKind::Internal => Exit::Internal,
         };
         Self::new(exit, error.message, error.hints)
+    }
+}
+
+impl From<Failure> for CliError {
+    fn from(failure: Failure) -> Self {
+        Self::new(failure.cause.into(), failure.message, failure.hints)
     }
 }
 

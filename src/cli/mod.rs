@@ -132,13 +132,21 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Create(args)) => run::perform(plan::Command::Create, &args),
         Some(Command::Converge(args)) => run::perform(plan::Command::Converge, &args),
         Some(Command::Setup(args)) => run::perform(plan::Command::Setup, &args),
-        Some(Command::Verify(args)) => commands::verify::verify(&args),
+        Some(Command::Verify(args)) => {
+            let options = plan::Options::default();
+            run::perform_with(
+                plan::Command::Verify,
+                &args.act,
+                &options,
+                args.require_tests,
+            )
+        }
         Some(Command::Destroy(args)) => commands::destroy::destroy(&args),
         Some(Command::Watch(args)) => commands::watch::watch(&args),
         Some(Command::Snapshot(args)) => commands::snapshot::snapshot(&args),
-        Some(Command::Restore(args)) => commands::restore::restore(&args),
+        Some(Command::Restore(args)) => commands::snapshot::restore(&args),
         Some(Command::Gc(args)) => commands::gc::gc(&args),
-        Some(Command::Heal(args)) => commands::heal::heal(&args),
+        Some(Command::Heal(args)) => commands::step::heal(&args),
         Some(Command::Step(step)) => commands::step::step(&step),
         Some(Command::Test(test)) => commands::test::test(&test),
         Some(Command::Explore(args)) => commands::explore::explore(&args),

@@ -12,7 +12,7 @@ use banquet_core::explore::{
 use banquet_core::matrix::Cluster;
 use banquet_core::plan::Command;
 use banquet_core::record::{EVENTS, Inbox, Provenance, Runs};
-use banquet_core::run::{Control, Failure, Stop};
+use banquet_core::run::{Control, Stop};
 use banquet_core::state::{Lock, unique_id};
 use banquet_sdk::names::RunId;
 use clap::builder::NonEmptyStringValueParser;
@@ -372,12 +372,10 @@ fn run_and_show(
     let runtime = runtime()?;
     // It ends with the runtime.
     runtime.spawn(run::forward_stop_requests(Inbox::new(directory), options.stop.clone()).boxed());
-    let results = runtime
-        .block_on_with_signals(
-            Box::pin(explore::explore(stack, options, &show)),
-            &options.stop,
-        )
-        .map_err(to_error)?;
+    let results = runtime.block_on_with_signals(
+        Box::pin(explore::explore(stack, options, &show)),
+        &options.stop,
+    )?;
     if !results.map.services.is_empty() {
         say(&text::summarize(&results, &program));
     }
@@ -386,13 +384,9 @@ fn run_and_show(
         writeln!(streams::json(), "{}", serde_json::json!(results))?;
     }
     if let Some(failure) = results.error.clone() {
-        to_error(failure).print(args.common.color);
+        CliError::from(failure).print(args.common.color);
     }
     Ok(results)
-}
-
-fn to_error(failure: Failure) -> CliError {
-    CliError::new(failure.cause.into(), failure.message, failure.hints)
 }
 
 fn write_reports(files: &[(Format, PathBuf)], directory: &Path) -> Result<(), CliError> {

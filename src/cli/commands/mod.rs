@@ -1,5 +1,6 @@
 //! One file or folder for each command. It parses its arguments, calls the library, and prints.
-//! `create`, `converge`, `setup` and `heal` only call `run::perform`, and have no file.
+//! `create`, `converge`, `setup` and `verify` only call `cli::run`, and have no file. `heal` is
+//! beside `step`, and `restore` beside `snapshot`.
 
 pub(crate) mod check;
 pub(crate) mod completions;
@@ -10,7 +11,6 @@ pub(crate) mod doctor;
 pub(crate) mod exec;
 pub(crate) mod explore;
 pub(crate) mod gc;
-pub(crate) mod heal;
 pub(crate) mod help;
 pub(crate) mod init;
 pub(crate) mod list;
@@ -22,7 +22,6 @@ pub(crate) mod package;
 pub(crate) mod plan;
 pub(crate) mod plugin;
 pub(crate) mod report;
-pub(crate) mod restore;
 pub(crate) mod runs;
 pub(crate) mod schema;
 pub(crate) mod serve;
@@ -31,6 +30,5 @@ pub(crate) mod snapshot;
 pub(crate) mod step;
 pub(crate) mod test;
 pub(crate) mod validate;
-pub(crate) mod verify;
 pub(crate) mod version;
 pub(crate) mod watch;

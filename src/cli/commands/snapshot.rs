@@ -1,4 +1,5 @@
-//! `kitchen snapshot`: creates, lists, removes, exports and imports snapshots.
+//! `kitchen snapshot`: creates, lists, removes, exports and imports snapshots. `kitchen restore`
+//! brings a cluster or an instance back to one.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -75,6 +76,12 @@ pub fn snapshot(snapshot: &Snapshot) -> Result<Exit, CliError> {
         Snapshot::Load { file, common } => load(&Loaded::read(common)?, file)?,
     }
     Ok(Exit::Success)
+}
+
+pub fn restore(named: &Named) -> Result<Exit, CliError> {
+    let (names, name) = named.split();
+    let names = having(&Loaded::quietly(&named.common)?, &names, &name)?;
+    named.run(Command::Restore, Names { names }, name)
 }
 
 fn create(named: &Named) -> Result<Exit, CliError> {

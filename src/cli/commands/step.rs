@@ -1,20 +1,22 @@
 //! `kitchen step`: runs one step on a cluster that exists, or asks the running kitchen to do so.
+//! `kitchen heal` undoes its faults.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_core::matrix::Cluster;
+use banquet_core::plan::Command;
 use banquet_core::run::{STEP_SOCKET_VARIABLE, request_step};
 use clap::Args;
 use clap_complete::engine::ArgValueCompleter;
 
-use crate::cli::args::{Common, Names, Pace};
+use crate::cli::args::{Act, Common, Names, Pace};
 use crate::cli::completion;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
-use crate::cli::run::Run;
+use crate::cli::run::{self, Run};
 use crate::cli::terminal::mask;
 
 pub const EXAMPLES: &str = "\
@@ -67,14 +69,26 @@ pub fn step(step: &Step) -> Result<Exit, CliError> {
     Ok(run.execute(&loaded.session)?.0)
 }
 
+/// Undoes the faults of `kitchen step` and of an interrupted run.
+pub fn heal(act: &Act) -> Result<Exit, CliError> {
+    // Inside a test, the running kitchen holds the lock of its cluster.
+    if let Some(socket) = socket_of_running_kitchen()
+        && let Ok(cluster) = std::env::var("KITCHEN_CLUSTER")
+        && act.names.names == [cluster.as_str()]
+    {
+        return request(&socket, &cluster, "heal");
+    }
+    run::perform(Command::Heal, act)
+}
+
 /// Set if this process was started by a verifier or a `run` step.
-pub fn socket_of_running_kitchen() -> Option<PathBuf> {
+fn socket_of_running_kitchen() -> Option<PathBuf> {
     let socket = std::env::var_os(STEP_SOCKET_VARIABLE);
     socket.filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
 /// Lets the running kitchen execute the step. Standard output gets only the step's own output.
-pub fn request(socket: &Path, cluster: &str, text: &str) -> Result<Exit, CliError> {
+fn request(socket: &Path, cluster: &str, text: &str) -> Result<Exit, CliError> {
     let reply = request_step(socket, cluster, text).map_err(|error| match error.kind() {
         io::ErrorKind::InvalidInput => CliError::invalid(error.to_string()),
         _ => CliError::new(
@@ -87,12 +101,11 @@ pub fn request(socket: &Path, cluster: &str, text: &str) -> Result<Exit, CliErro
     })?;
     let printed = mask::out().write_all(reply.output.as_bytes());
     if let Some(failure) = reply.failure {
-        let exit = if reply.is_invalid {
-            Exit::Usage
-        } else {
-            failure.cause.into()
-        };
-        return Err(CliError::new(exit, failure.message, failure.hints));
+        let mut error = CliError::from(failure);
+        if reply.is_invalid {
+            error.exit = Exit::Usage;
+        }
+        return Err(error);
     }
     printed?;
     mask::note(&format!("Finished {}.", reply.title));
