@@ -103,7 +103,7 @@ impl Replay {
             Format::Junit => junit(&self.verdict, &self.outputs, &self.link_base),
             Format::Json => Ok(serde_json::to_string_pretty(&self.verdict)? + "\n"),
             Format::Tap => Ok(tap(&self.verdict)),
-            Format::Html => html(self, self.path.as_deref()),
+            Format::Html => html(self),
         }
     }
 }

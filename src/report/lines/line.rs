@@ -45,6 +45,14 @@ pub struct Line {
     pub text: String,
 }
 
+/// A place that is a subject as a whole.
+pub fn whole(subject: &str) -> Place {
+    Place {
+        subject: subject.into(),
+        ..Place::default()
+    }
+}
+
 pub fn word(level: Level, place: &Place, text: impl Into<String>) -> Line {
     Line {
         level,

@@ -10,7 +10,7 @@ use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, TestC
 
 use super::check_lines::{heartbeat, test};
 use super::details::remainder;
-use super::line::{Kind, Level, Line, banner, info, word};
+use super::line::{Kind, Level, Line, banner, info, whole, word};
 use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
 
 /// Makes lines of events.
@@ -375,14 +375,6 @@ fn expecting_step<'a>(progress: &Progress, place: &'a Place) -> Option<&'a [usiz
     progress
         .subject(&place.subject)?
         .expecting_step(&place.step)
-}
-
-/// A place that is a subject as a whole.
-fn whole(subject: &str) -> Place {
-    Place {
-        subject: subject.into(),
-        ..Place::default()
-    }
 }
 
 fn step_key(place: &Place) -> (String, Vec<usize>) {

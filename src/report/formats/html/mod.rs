@@ -36,15 +36,15 @@ pub(crate) use document::STYLE;
 
 const SCRIPT: &str = include_str!("page.js");
 
-/// The page of a run; its log is read from the record at `path`, where there is one.
-pub fn html(replay: &Replay, path: Option<&Path>) -> io::Result<String> {
+/// The page of a run; its log is read from the record, if there is one.
+pub fn html(replay: &Replay) -> io::Result<String> {
     let clock = Clock::of(&replay.verdict);
-    let (gathered, plots) = match path {
+    let (gathered, plots) = match &replay.path {
         Some(path) => read(path, clock)?,
         None => Default::default(),
     };
     let mut observations = Observations::default();
-    if let Some(path) = path {
+    if let Some(path) = &replay.path {
         observations.advance(path);
     }
     Ok(page(replay, &gathered.log(), &plots, &observations, clock).into_string())

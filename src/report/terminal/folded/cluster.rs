@@ -11,7 +11,7 @@ use jiff::Timestamp;
 
 use super::lines::{Fate, Output, decide_fate};
 use super::row::{Mark, Row, Shown};
-use crate::report::lines::line::{Line, banner};
+use crate::report::lines::line::{Line, banner, whole};
 use crate::report::lines::text::{AS_EXPECTED, doing, path, short};
 
 const NAMED_MEMBERS: usize = 8;
@@ -55,10 +55,6 @@ pub(super) fn heading(subject: &Subject) -> Line {
     let (named, others) = subject
         .suites
         .split_at(subject.suites.len().min(NAMED_MEMBERS));
-    let place = Place {
-        subject: subject.name.clone(),
-        ..Place::default()
-    };
     let doing = doing(&subject.command).unwrap_or("Testing");
     let text = format!(
         "{doing} <{}>: {}{}",
@@ -66,7 +62,7 @@ pub(super) fn heading(subject: &Subject) -> Line {
         named.join(", "),
         and_more(others.len())
     );
-    banner(&place, text.trim_end_matches(": "))
+    banner(&whole(&subject.name), text.trim_end_matches(": "))
 }
 
 /// Whether `line` only says what `all` means, as the heading does.
