@@ -41,7 +41,7 @@ use crate::networks::reach::Destination;
 use crate::networks::{
     addresses, links, namespace, network, project_network, shared_network, subnet,
 };
-use crate::power::control;
+use crate::power::refusals;
 use crate::power::switcher::{self, Switcher};
 use crate::{doctor, helper};
 
@@ -198,8 +198,7 @@ impl Driver for Docker {
         let Some(cluster) = &cx.identity.cluster else {
             return Ok(());
         };
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        let engine = self.connect(cx, &State::in_memory()).await?;
         let removal = || async {
             helper::remove_for_owner(&engine, cx).await?;
             network::remove(&engine, cx, cluster).await
@@ -213,8 +212,7 @@ impl Driver for Docker {
     }
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         let found = find::noted(&engine, cx, state).await?;
         Ok(found.as_ref().map_or(Status::Absent, container::status))
     }
@@ -222,7 +220,7 @@ impl Driver for Docker {
     fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
         let settings = self.settings(cx).ok()?;
         match feature {
-            Feature::Power(switch) => control::lacks(&settings, switch),
+            Feature::Power(switch) => refusals::lacks(&settings, switch),
             Feature::Link(fault) => {
                 shared_network::refuse_faults(&settings).or_else(|| links::lacks(&settings, fault))
             }
@@ -247,8 +245,7 @@ impl Driver for Docker {
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
         diff::paths(&engine, id).await
     }
@@ -282,8 +279,7 @@ impl Driver for Docker {
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
         package::commit(&engine, &cx.identity, id).await
     }
@@ -293,24 +289,15 @@ impl Driver for Docker {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let settings = match self.settings(cx) {
-            Ok(settings) => settings,
-            Err(error) => return Ok(vec![Finding::from(error)]),
+        let examine = async {
+            let settings = self.settings(cx)?;
+            let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+            // A cached client does not say whether the engine still answers.
+            let version = engine.asked.version().await;
+            version.map_err(engine.doing("ask for the engine's version"))?;
+            doctor::report_path(&engine, cx, &settings).await
         };
-        let engine = match self.engine(cx, &settings, &State::in_memory()).await {
-            Ok(engine) => engine,
-            Err(error) => return Ok(vec![Finding::from(error)]),
-        };
-        // A cached client does not say whether the engine still answers.
-        match engine.asked.version().await {
-            Ok(_) => {
-                let reported = doctor::report_path(&engine, cx, &settings).await;
-                Ok(reported.err().map(Finding::from).into_iter().collect())
-            }
-            Err(error) => Ok(vec![Finding::from(
-                engine.error("ask for the engine's version", error),
-            )]),
-        }
+        Ok(examine.await.err().map(Finding::from).into_iter().collect())
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
@@ -320,8 +307,7 @@ impl Driver for Docker {
     }
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        let engine = self.connect(cx, &State::in_memory()).await?;
         orphans::reclaim(&engine, cx, orphan).await?;
         Ok(true)
     }
@@ -384,8 +370,7 @@ impl Routes for Docker {
     }
 
     async fn published_ports(&self, cx: &Context, state: &State) -> Result<Vec<u16>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         let found = find::noted(&engine, cx, state).await?;
         Ok(found.map(container::published_ports).unwrap_or_default())
     }
@@ -447,8 +432,7 @@ fn not_created() -> Error {
 #[async_trait]
 impl Network for Docker {
     async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         let Some(id) = state.str(ID) else {
             return Ok(None);
         };
@@ -457,8 +441,7 @@ impl Network for Docker {
     }
 
     async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let engine = self.connect(cx, state).await?;
         addresses::list(self.look_up(&engine, cx, state).await?).await
     }
 

@@ -18,7 +18,6 @@ mod monitor;
 mod networks;
 mod power;
 
-pub use access::transport::{DockerTransport, TransportSettings};
+pub use access::transport::DockerTransport;
 pub use compose::{Compose, ComposeProvisioner, wrapper_main};
-pub use config::settings::Settings;
 pub use driver::Docker;

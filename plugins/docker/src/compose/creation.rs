@@ -129,23 +129,12 @@ pub async fn start(
 ) -> Result<(), StartError> {
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
     stack.build(model, &members).await?;
-    start_built(stack, model, subjects, options, limit).await
-}
-
-/// Like [`start`], with the images as they are.
-pub async fn start_built(
-    stack: &Stack<'_>,
-    model: &Value,
-    subjects: &[Subject],
-    options: &[&str],
-    limit: Duration,
-) -> Result<(), StartError> {
     let deadline = Instant::now() + limit;
     launch(stack, model, subjects, options, limit).await?;
     settle(stack.engine, subjects, deadline).await
 }
 
-/// Like [`start_built`], but it waits only for what `depends_on` demands.
+/// Like [`start`], but it builds nothing, and waits only for what `depends_on` demands.
 pub async fn launch(
     stack: &Stack<'_>,
     model: &Value,

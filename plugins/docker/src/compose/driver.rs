@@ -14,32 +14,80 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Links, Network, Orphan,
     Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Services, State, Status,
 };
-use banquet_sdk_tools::compose::{NAME, Program};
+use banquet_sdk_tools::compose::{NAME, Program, Project};
 
 use super::isolation::container_name;
 use super::monitor::ServiceMonitor;
+use super::mounts::file_helper::FileHelper;
 use super::mounts::{sharing, workstation};
-use super::services::ComposeServices;
 use super::settings::{Settings, docker_context, no_service};
+use super::shared::{Cluster, Clusters};
+use super::stack::Stack;
+use super::startup::Startup;
 use super::stored_file::read_file;
 use super::{cleanup, creation, member};
 use crate::containers::volumes::remove_volumes_by_name;
 use crate::containers::{find, volume_marker};
 use crate::driver::Docker;
-use crate::power::control::refuse_network_mode;
+use crate::engine::client::Engine;
+use crate::networks::reach::Reach;
+use crate::power::refusals::refuse_network_mode;
 
 /// Runs the services of Compose files as the members of a cluster.
 #[derive(Debug)]
 pub struct Compose {
     pub(super) docker: Docker,
-    pub(super) services: ComposeServices,
+    pub(super) clusters: Clusters,
 }
 
 impl Compose {
     /// A driver that shares the connections of `docker`, whose transport reaches the services.
     pub fn new(docker: Docker) -> Self {
-        let services = ComposeServices::new(docker.clone());
-        Self { docker, services }
+        let clusters = Clusters::default();
+        Self { docker, clusters }
+    }
+
+    pub(super) async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
+        self.docker.connect(&docker_context(cx), state).await
+    }
+
+    pub(super) fn reach(&self) -> &Reach {
+        &self.docker.shared.reach
+    }
+
+    pub(super) fn startup<'a>(&'a self, engine: &'a Engine, cx: &'a Context) -> Startup<'a> {
+        Startup {
+            engine,
+            reach: self.reach(),
+            cx,
+        }
+    }
+
+    pub(super) fn stack<'a>(
+        &'a self,
+        cx: &'a Context,
+        engine: &'a Engine,
+        cluster: &'a Cluster,
+        project: &'a Project,
+    ) -> Stack<'a> {
+        let engines = &self.docker.shared.engines;
+        Stack {
+            cx,
+            engine,
+            engines,
+            helpers: &self.reach().helpers,
+            cluster,
+            project,
+            is_upgrade: false,
+        }
+    }
+
+    pub(super) fn file_helper<'a>(&'a self, cx: &'a Context, engine: &'a Engine) -> FileHelper<'a> {
+        FileHelper {
+            engine,
+            helpers: &self.reach().helpers,
+            identity: &cx.identity,
+        }
     }
 }
 
@@ -106,7 +154,7 @@ impl Driver for Compose {
     }
 
     fn services(&self) -> Option<&dyn Services> {
-        Some(&self.services)
+        Some(self)
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
@@ -150,15 +198,10 @@ impl Driver for Compose {
     }
 
     async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        let cluster = self.services.clusters.get(cx);
+        let cluster = self.clusters.get(cx);
         // Compose and its files are checked before anything is recorded.
         let resolved = cluster.resolved(cx, &Release::read_words(state)).await?;
-        member::announce(
-            &self.services.engine(cx, state).await?,
-            cx,
-            &resolved,
-            state,
-        )?;
+        member::announce(&self.engine(cx, state).await?, cx, &resolved, state)?;
         let (mut queue, suite) = (cluster.queue.lock().await, &cx.identity.suite);
         let services = peers.0.iter().filter(|peer| peer.driver == NAME);
         queue.instances = services
@@ -172,14 +215,12 @@ impl Driver for Compose {
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
         let (settings, suite): (Settings, _) = (cx.config()?, &cx.identity.suite);
-        let (engine, cluster) = (
-            self.services.engine(cx, state).await?,
-            self.services.clusters.get(cx),
-        );
+        let engine = self.engine(cx, state).await?;
+        let cluster = self.clusters.get(cx);
         let project = settings.project(cx)?;
         let resolved = cluster.resolved(cx, &Release::read_words(state)).await?;
         member::announce(&engine, cx, &resolved, state)?;
-        let stack = self.services.stack(cx, &engine, &cluster, project);
+        let stack = self.stack(cx, &engine, &cluster, project);
         let creating = creation::create(
             &stack,
             &resolved,
@@ -201,17 +242,17 @@ impl Driver for Compose {
             // It is replaced together with its owner, in a call that does not have this state.
             member::record_anonymous_volumes(&engine, cx, &model["services"][suite], state).await?;
         }
-        let startup = self.services.startup(&engine, cx);
+        let startup = self.startup(&engine, cx);
         cx.bounded("the start of the service", startup.finish_creation(state))
             .await?;
-        member::record_addresses(&engine, self.services.reach(), cx, state).await
+        member::record_addresses(&engine, self.reach(), cx, state).await
     }
 
     async fn late_gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
         if state.get(banquet_sdk::NETWORK_OWNER).is_some() {
-            let engine = self.services.engine(cx, state).await?;
+            let engine = self.engine(cx, state).await?;
             // Its owner may be destroyed, and then it keeps the last address.
-            let _ = member::record_addresses(&engine, self.services.reach(), cx, state).await;
+            let _ = member::record_addresses(&engine, self.reach(), cx, state).await;
             return Ok(());
         }
         self.docker
@@ -220,14 +261,14 @@ impl Driver for Compose {
     }
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
-        let engine = self.services.engine(cx, state).await?;
+        let engine = self.engine(cx, state).await?;
         self.docker.destroy(&docker_context(cx), state).await?;
         remove_volumes_by_name(&engine, cx, member::inherited_volumes(state)).await?;
         member::forget(state)
     }
 
     async fn dissolve(&self, cx: &Context) -> Result<()> {
-        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        let engine = self.engine(cx, &State::in_memory()).await?;
         let removal = || cleanup::remove_cluster(&engine, cx, cx.after_crash);
         engine.monitor.despite_interruption(cx, removal).await
     }
@@ -289,7 +330,7 @@ impl Driver for Compose {
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
         let mut orphans = self.docker.orphans(&docker_context(cx)).await?;
-        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        let engine = self.engine(cx, &State::in_memory()).await?;
         orphans.extend(cleanup::orphaned_volumes(&engine).await?);
         Ok(orphans)
     }
@@ -298,7 +339,7 @@ impl Driver for Compose {
         if orphan.resource.split(' ').next() != Some(cleanup::VOLUME) {
             return self.docker.reclaim(&docker_context(cx), orphan).await;
         }
-        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        let engine = self.engine(cx, &State::in_memory()).await?;
         let listed = cleanup::orphaned_volumes(&engine).await?.into_iter();
         let same = listed.filter(|it| it.identity == orphan.identity && it.names == orphan.names);
         workstation::remove_copies(&engine, cx, &orphan.identity).await?;

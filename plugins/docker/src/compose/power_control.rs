@@ -12,7 +12,6 @@ use super::driver::Compose;
 use super::hooks::Hooks;
 use super::settings::{Settings, docker_context};
 use super::{member, replacement, restart_policy};
-use crate::containers::anonymous_volumes::AnonymousVolumes;
 use crate::containers::replace;
 
 #[async_trait]
@@ -38,12 +37,8 @@ impl PowerControl for Compose {
             Switch::Recreate {
                 drops_anonymous_volumes,
             } => {
-                let fate = if drops_anonymous_volumes {
-                    AnonymousVolumes::Drop
-                } else {
-                    AnonymousVolumes::Keep
-                };
-                self.replace_container(cx, state, fate).await?;
+                self.replace_container(cx, state, drops_anonymous_volumes)
+                    .await?;
             }
         }
         Ok(None)
@@ -57,9 +52,8 @@ impl PowerControl for Compose {
 impl Compose {
     async fn set_power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
         if power == Power::Start && state.get(replace::REPLACING).is_some() {
-            return self
-                .replace_container(cx, state, AnonymousVolumes::Keep)
-                .await;
+            // Finishes an interrupted replacement, and drops no volumes.
+            return self.replace_container(cx, state, false).await;
         }
         if power == Power::Stop {
             return self.stop_container(cx, state, None).await.map(drop);
@@ -113,20 +107,20 @@ impl Compose {
         &self,
         cx: &Context,
         state: &mut State,
-        fate: AnonymousVolumes,
+        drops_volumes: bool,
     ) -> Result<()> {
-        let (settings, services): (Settings, _) = (cx.config()?, &self.services);
-        let (engine, cluster) = (services.engine(cx, state).await?, services.clusters.get(cx));
-        let stack = services.stack(cx, &engine, &cluster, settings.project(cx)?);
+        let settings: Settings = cx.config()?;
+        let (engine, cluster) = (self.engine(cx, state).await?, self.clusters.get(cx));
+        let stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
         let replacing = replacement::recreate(
             &stack,
             &self.docker.shared,
-            fate,
+            drops_volumes,
             state,
             settings.start_timeout(),
         );
         cx.bounded("recreating the service", replacing).await?;
-        member::record_addresses(&engine, services.reach(), cx, state).await
+        member::record_addresses(&engine, self.reach(), cx, state).await
     }
 }
 
@@ -165,11 +159,11 @@ impl MainProcess for Compose {
     }
 
     async fn allow_restarts(&self, cx: &Context, state: &State, is_allowed: bool) -> Result<()> {
-        restart_policy::allow(&self.services.engine(cx, state).await?, cx, is_allowed).await
+        restart_policy::allow(&self.engine(cx, state).await?, cx, is_allowed).await
     }
 
     async fn adopt_restart(&self, cx: &Context, state: &mut State) -> Result<()> {
-        self.finish_start(&self.services.engine(cx, state).await?, cx, state)
+        self.finish_start(&self.engine(cx, state).await?, cx, state)
             .await
     }
 }

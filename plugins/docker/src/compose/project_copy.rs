@@ -6,24 +6,20 @@ use banquet_sdk::project_copy::{
 };
 use banquet_sdk::{Context, Result, State};
 
+use super::driver::Compose;
 use super::explain::PROJECT_LABEL;
 use super::guard::EngineGuard;
 use super::isolation::project_name;
-use super::mounts::file_helper::FileHelper;
 use super::mounts::refresh::Refresh;
 use super::mounts::sharing;
 use super::own_project::{Inventory, OwnProject};
-use super::settings::{Settings, docker_context};
+use super::settings::Settings;
 use super::shared_originals::list_originals_in_use;
 use super::{host_ports, ways_out};
 use crate::containers::find;
-use crate::driver::Docker;
-
-#[derive(Debug)]
-pub struct ComposeCopy(pub Docker);
 
 #[async_trait]
-impl ProjectCopy for ComposeCopy {
+impl ProjectCopy for Compose {
     fn ports(&self, cx: &Context) -> Result<Vec<ServicePort>> {
         let settings: Settings = cx.config()?;
         let project = settings.project(cx)?;
@@ -41,10 +37,7 @@ impl ProjectCopy for ComposeCopy {
     }
 
     async fn find_port_owner(&self, cx: &Context, host_port: u16) -> Result<Option<PortOwner>> {
-        let engine = self
-            .0
-            .connect(&docker_context(cx), &State::in_memory())
-            .await?;
+        let engine = self.engine(cx, &State::in_memory()).await?;
         let mut containers = find::list(&engine, Default::default()).await?.into_iter();
         let found = containers.find(|it| {
             it.ports
@@ -68,10 +61,7 @@ impl ProjectCopy for ComposeCopy {
         let mut own = Inventory::default();
         let has_ways_out = !ways_out::list(&policy, &outline, &own).is_empty();
         if finds_users && (has_ways_out || !shared.is_empty()) {
-            let engine = self
-                .0
-                .connect(&docker_context(cx), &State::in_memory())
-                .await?;
+            let engine = self.engine(cx, &State::in_memory()).await?;
             let containers = sharing::list_foreign_containers(&engine).await?;
             shared = sharing::list_shared(&policy, &outline, &containers);
             let project = OwnProject::new(cx, &settings, &outline)?;
@@ -92,12 +82,8 @@ impl ProjectCopy for ComposeCopy {
     }
 
     async fn refresh_files(&self, cx: &Context, state: &State) -> Result<()> {
-        let engine = self.0.connect(&docker_context(cx), state).await?;
-        let helper = FileHelper {
-            engine: &engine,
-            helpers: &self.0.shared.reach.helpers,
-            identity: &cx.identity,
-        };
+        let engine = self.engine(cx, state).await?;
+        let helper = self.file_helper(cx, &engine);
         Refresh { cx, helper }.bring_edits(None).await
     }
 
@@ -108,7 +94,7 @@ impl ProjectCopy for ComposeCopy {
         options: GuardOptions<'_>,
     ) -> Result<Box<dyn CommandGuard>> {
         Ok(Box::new(
-            EngineGuard::start(&self.0, cx, state, options).await?,
+            EngineGuard::start(&self.docker, cx, state, options).await?,
         ))
     }
 }

@@ -12,7 +12,7 @@ use super::isolation::{container_name, entries};
 use super::stack::Stack;
 use super::stored_file::require_file;
 use super::{cleanup, member, names, restart_policy};
-use crate::containers::anonymous_volumes::AnonymousVolumes;
+use crate::containers::anonymous_volumes::announce_volumes;
 use crate::containers::create::Shared;
 use crate::containers::{container, find, remove, replace};
 use crate::engine::client::Engine;
@@ -24,7 +24,7 @@ const FORCE: &str = "--force-recreate";
 pub async fn recreate(
     stack: &Stack<'_>,
     shared: &Shared,
-    fate: AnonymousVolumes,
+    drops_volumes: bool,
     state: &mut State,
     limit: Duration,
 ) -> Result<()> {
@@ -40,16 +40,17 @@ pub async fn recreate(
     let service = &model["services"][suite];
     if let Some(old) = member::record_anonymous_volumes(engine, cx, service, state).await? {
         let volumes = member::list_anonymous_volumes(engine, &old, service).await?;
-        fate.announce(engine, cx, &old, &volumes).await;
+        announce_volumes(engine, cx, &old, &volumes, drops_volumes).await;
     }
     release_fixed_addresses(engine, cx, service, state).await?;
     state.set(member::RECREATED, true);
     state.remove(member::SHUT_DOWN);
     replace::begin(state)?;
     let turn = switcher::prepare_start(shared, cx).await?;
-    let options: &[&str] = match fate {
-        AnonymousVolumes::Keep => &[FORCE],
-        AnonymousVolumes::Drop => &[FORCE, "--renew-anon-volumes"],
+    let options: &[&str] = if drops_volumes {
+        &[FORCE, "--renew-anon-volumes"]
+    } else {
+        &[FORCE]
     };
     stack.up(&model, &[suite], options, limit).await?;
     drop(turn);

@@ -12,78 +12,21 @@ use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Ser
 use banquet_sdk_tools::compose::{Project, ProjectRelease};
 use serde_json::Value;
 
+use super::driver::Compose;
 use super::isolation::{container_name, escape};
-use super::mounts::file_helper::FileHelper;
 use super::mounts::memory;
 use super::mounts::policy::Policy;
 use super::mounts::refresh::Refresh;
-use super::project_copy::ComposeCopy;
 use super::releases::edited::find_newer_file;
 use super::releases::mounted_code::list_mounted_paths;
 use super::resolved::Resolved;
-use super::settings::{Settings, Update, docker_context, no_service};
-use super::shared::{Cluster, Clusters};
+use super::settings::{Settings, Update, no_service};
 use super::stack::Stack;
-use super::startup::Startup;
 use super::stored_file::{read_file, require_file};
 use super::{creation, member, names, output, probe, replacement, secrets};
 use crate::containers::find;
-use crate::driver::Docker;
-use crate::engine::client::Engine;
-use crate::networks::reach::Reach;
 
-#[derive(Debug)]
-pub struct ComposeServices {
-    docker: Docker,
-    copy: ComposeCopy,
-    pub clusters: Clusters,
-}
-
-impl ComposeServices {
-    pub fn new(docker: Docker) -> Self {
-        let clusters = Clusters::default();
-        Self {
-            copy: ComposeCopy(docker.clone()),
-            docker,
-            clusters,
-        }
-    }
-
-    pub async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
-        self.docker.connect(&docker_context(cx), state).await
-    }
-
-    pub fn reach(&self) -> &Reach {
-        &self.docker.shared.reach
-    }
-
-    pub fn startup<'a>(&'a self, engine: &'a Engine, cx: &'a Context) -> Startup<'a> {
-        Startup {
-            engine,
-            reach: self.reach(),
-            cx,
-        }
-    }
-
-    pub fn stack<'a>(
-        &'a self,
-        cx: &'a Context,
-        engine: &'a Engine,
-        cluster: &'a Cluster,
-        project: &'a Project,
-    ) -> Stack<'a> {
-        let engines = &self.docker.shared.engines;
-        Stack {
-            cx,
-            engine,
-            engines,
-            helpers: &self.reach().helpers,
-            cluster,
-            project,
-            is_upgrade: false,
-        }
-    }
-
+impl Compose {
     /// Those of the working tree, which is `current`, and of the other releases.
     async fn list_variables(&self, cx: &Context, current: Arc<Resolved>) -> Result<Value> {
         let mut all = vec![current];
@@ -104,9 +47,9 @@ impl ComposeServices {
 }
 
 #[async_trait]
-impl Services for ComposeServices {
+impl Services for Compose {
     fn as_project_copy(&self) -> Option<&dyn ProjectCopy> {
-        Some(&self.copy)
+        Some(self)
     }
 
     fn as_releases(&self) -> Option<&dyn Releases> {
@@ -143,12 +86,7 @@ impl Services for ComposeServices {
         is_full: bool,
     ) -> Result<()> {
         let engine = self.engine(cx, state).await?;
-        let helper = FileHelper {
-            engine: &engine,
-            helpers: &self.reach().helpers,
-            identity: &cx.identity,
-        };
-        memory::set_full(helper, file, is_full).await
+        memory::set_full(self.file_helper(cx, &engine), file, is_full).await
     }
 
     async fn wait_for_listener(&self, cx: &Context, state: &State) -> Result<()> {

@@ -222,8 +222,7 @@ impl Stack<'_> {
             &policy.sources_to_copy(&resolved.outline),
         );
         let mut placement = Placement {
-            engine: self.engine,
-            helpers: self.helpers,
+            helper: self.file_helper(),
             cx: self.cx,
             policy,
             model: &model,

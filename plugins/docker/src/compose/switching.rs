@@ -21,7 +21,7 @@ impl Compose {
         state: &State,
     ) -> Result<Switcher<'a>> {
         Ok(Switcher {
-            engine: self.services.engine(cx, state).await?,
+            engine: self.engine(cx, state).await?,
             cx,
             shared: &self.docker.shared,
             id: container_name(&cx.identity, &cx.identity.suite),
@@ -53,10 +53,8 @@ impl Compose {
 
     async fn start_by_compose(&self, engine: &Engine, cx: &Context) -> Result<()> {
         let settings: Settings = cx.config()?;
-        let cluster = self.services.clusters.get(cx);
-        let stack = self
-            .services
-            .stack(cx, engine, &cluster, settings.project(cx)?);
+        let cluster = self.clusters.get(cx);
+        let stack = self.stack(cx, engine, &cluster, settings.project(cx)?);
         let model = require_file(cx)?;
         let _turn = prepare_start(&self.docker.shared, cx).await?;
         stack
@@ -78,7 +76,7 @@ impl Compose {
     ) -> Result<()> {
         let is_orderly = state.remove(member::SHUT_DOWN).is_some();
         self.restart_sidecars(engine, cx, is_orderly).await?;
-        member::record_addresses(engine, self.services.reach(), cx, state).await
+        member::record_addresses(engine, self.reach(), cx, state).await
     }
 
     /// A container that shares the network stack of another keeps the old one if that restarts.

@@ -338,6 +338,7 @@ fn field(fields: &mut Fields, at: &'static str, form: Form, value: String) -> Re
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::settings::Settings;
 
     #[expect(
         clippy::needless_pass_by_value,
@@ -414,9 +415,9 @@ mod tests {
                 Form::Map => json!({"a": "1"}),
                 Form::RestartPolicy => restart_policy("on-failure:3").unwrap(),
             };
-            let settings = crate::Settings {
+            let settings = Settings {
                 fields: vec![(pointer, value.clone())],
-                ..crate::Settings::default()
+                ..Settings::default()
             };
             let body = json!(crate::containers::container::body(
                 &settings, &identity, "i", None

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{self, Text, Texts};
-use banquet_sdk::{Context, Error, Result, Section};
+use banquet_sdk::{Error, Result, Section};
 use banquet_sdk_tools::container::default_image;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
@@ -303,12 +303,8 @@ impl Settings {
         Patience::of(self.read_timeout, self.answer_timeout)
     }
 
-    /// The section of `cx`, checked as far as it can be without an engine.
-    pub fn of(cx: &Context) -> Result<Self> {
-        Self::read(&mut (*cx.section).clone())
-    }
-
-    /// As [`Settings::of`]. The options of the command line are moved into the keys of `section`.
+    /// Checks `section` as far as it can be without an engine, and moves the options of the command
+    /// line into its keys.
     pub(crate) fn read(section: &mut Section) -> Result<Self> {
         let fields = options::unfold(section)?;
         let settings = Self {
@@ -416,13 +412,6 @@ impl Settings {
             || labels::host_name(instance),
             banquet_sdk_tools::peer_files::to_one_name,
         )
-    }
-
-    /// Whether the container must be built from a Dockerfile or from lines of one.
-    pub fn is_built(&self) -> bool {
-        self.dockerfile.is_some()
-            || !self.provision_command.0.is_empty()
-            || !self.intermediate_instructions.0.is_empty()
     }
 }
 

@@ -22,7 +22,7 @@ use crate::images::prepare;
 use crate::images::prepare::{Preparation, SSH_PORT, first_process, sources};
 use crate::networks::attachment::Attachment;
 
-/// More keys of the driver. [`Settings`] is public, so it cannot get new fields.
+/// More keys of the driver. Unlike an error in [`Settings`], one in these is kept for [`Spec::check`].
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct MoreKeys {
@@ -247,7 +247,10 @@ impl Spec {
 
     /// Whether the image is built, and not used as it is.
     pub fn is_built(&self) -> bool {
-        self.settings.is_built() || self.preparation.is_some()
+        self.dockerfile.is_some()
+            || !self.provision_command.0.is_empty()
+            || !self.intermediate_instructions.0.is_empty()
+            || self.preparation.is_some()
     }
 
     /// False if the container has no network, or shares that of the host or another container.

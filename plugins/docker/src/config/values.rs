@@ -188,6 +188,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::config::settings::Settings;
 
     fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, String> {
         serde_json::from_value(value).map_err(|error| error.to_string())
@@ -252,12 +253,12 @@ mod tests {
             "boot_timeout": "2 min", "stop_signal": 15, "privileged": "true", "cpus": "1.5",
             "memory": "512 mb", "pull": "false",
         });
-        let settings: crate::Settings = banquet_sdk::lenient::from_value(values).unwrap();
+        let settings: Settings = banquet_sdk::lenient::from_value(values).unwrap();
         assert_eq!(settings.boot_timeout, Some(120));
         assert_eq!(settings.stop_signal.as_deref(), Some("15"));
         assert_eq!(settings.memory, Some(Size(512 << 20)));
         assert_eq!((settings.privileged, settings.cpus), (true, Some(1.5)));
-        assert!(read::<crate::Settings>(json!({"stop_signal": "TERMINATE"})).is_err());
+        assert!(read::<Settings>(json!({"stop_signal": "TERMINATE"})).is_err());
     }
 
     fn bound(mapping: &str) -> Vec<(String, Option<String>, String)> {

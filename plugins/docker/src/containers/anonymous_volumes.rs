@@ -13,40 +13,32 @@ use crate::engine::client::Engine;
 /// The names of volumes, by their paths in the container.
 pub type Volumes = BTreeMap<String, String>;
 
-/// The fate of anonymous volumes when their container is replaced.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum AnonymousVolumes {
-    Keep,
-    Drop,
-}
-
-impl AnonymousVolumes {
-    /// Notes those of `volumes` that have a file.
-    pub async fn announce(
-        self,
-        engine: &Engine,
-        cx: &Context,
-        found: &ContainerInspectResponse,
-        volumes: &Volumes,
-    ) {
-        let suite = &cx.identity.suite;
-        for path in volumes.keys() {
-            if !has_file(engine, found, path).await {
-                continue;
-            }
-            cx.note(match self {
-                Self::Keep => format!(
-                    "warning: {suite} has data in an anonymous volume at {path}. This step keeps it, but a \
-                     removal of the container, as by `docker compose down`, loses it. Mount a named volume \
-                     at that path."
-                ),
-                Self::Drop => format!(
-                    "{suite} loses the data in its anonymous volume at {path}, as with `docker compose down`. \
-                     To keep it, mount a named volume at that path."
-                ),
-            })
-            .await;
+/// Notes what the replacement of the container does with those of `volumes` that have a file.
+pub async fn announce_volumes(
+    engine: &Engine,
+    cx: &Context,
+    found: &ContainerInspectResponse,
+    volumes: &Volumes,
+    are_dropped: bool,
+) {
+    let suite = &cx.identity.suite;
+    for path in volumes.keys() {
+        if !has_file(engine, found, path).await {
+            continue;
         }
+        let note = if are_dropped {
+            format!(
+                "{suite} loses the data in its anonymous volume at {path}, as with `docker compose down`. \
+                 To keep it, mount a named volume at that path."
+            )
+        } else {
+            format!(
+                "warning: {suite} has data in an anonymous volume at {path}. This step keeps it, but a \
+                 removal of the container, as by `docker compose down`, loses it. Mount a named volume \
+                 at that path."
+            )
+        };
+        cx.note(note).await;
     }
 }
 

@@ -20,16 +20,6 @@ pub const WAIT: &str = "trap 'exit 0' TERM INT; while :; do sleep 3600 & wait; d
 /// Networks that know no names of their members.
 const WITHOUT_NAMES: [&str; 4] = ["host", "none", "bridge", "default"];
 
-/// What the engine is asked to make. `network` is the network to join, none for the engine's own.
-pub fn body(
-    settings: &Settings,
-    identity: &Identity,
-    image: &str,
-    network: Option<&str>,
-) -> ContainerCreateBody {
-    with_fields(plain_body(settings, identity, image, network), settings)
-}
-
 /// Adds the fields of `run_options` that no key has.
 fn with_fields(body: ContainerCreateBody, settings: &Settings) -> ContainerCreateBody {
     if settings.fields.is_empty() {
@@ -54,7 +44,8 @@ fn own_labels(settings: &Settings, identity: &Identity) -> HashMap<String, Strin
     all
 }
 
-fn plain_body(
+/// What the engine is asked to make. `network` is the network to join, none for the engine's own.
+pub fn body(
     settings: &Settings,
     identity: &Identity,
     image: &str,
@@ -67,7 +58,7 @@ fn plain_body(
         (network == "host" && settings.hostname.is_none()) || network.starts_with("container:")
     });
     let environment = settings.environment();
-    ContainerCreateBody {
+    let body = ContainerCreateBody {
         image: Some(image.to_owned()),
         hostname: (!shares_host_name).then_some(host_name),
         labels: Some(own_labels(settings, identity)),
@@ -86,7 +77,8 @@ fn plain_body(
         volumes: Some(volumes(settings, false)),
         host_config: Some(host_config(settings, network)),
         ..ContainerCreateBody::default()
-    }
+    };
+    with_fields(body, settings)
 }
 
 /// Whether `network` was created by somebody. Only such a network has names and fixed addresses.

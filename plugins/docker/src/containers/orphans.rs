@@ -4,10 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use banquet_sdk::{Context, Error, Identity, Orphan, Result};
-use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOptionsBuilder};
 
 use crate::config::spec::Spec;
-use crate::containers::{labels, remove};
+use crate::containers::{find, labels, remove};
 use crate::engine::client::{Engine, until_nothing_new};
 use crate::helper;
 use crate::images::built;
@@ -52,12 +51,7 @@ pub async fn list(
 }
 
 async fn containers(engine: &Engine) -> Result<Vec<Orphan>> {
-    let options = ListContainersOptionsBuilder::default()
-        .all(true)
-        .filters(&labels::any_filter())
-        .build();
-    let listed = engine.settled(|| engine.asked.list_containers(Some(options.clone())));
-    let listed = listed.await.map_err(engine.doing("list containers"))?;
+    let listed = find::list(engine, labels::any_filter()).await?;
     let orphans = listed.into_iter().filter_map(|found| {
         if !labels::are_own(found.labels.as_ref(), found.names.as_deref()) {
             return None;
@@ -74,11 +68,7 @@ async fn containers(engine: &Engine) -> Result<Vec<Orphan>> {
 }
 
 async fn networks(engine: &Engine) -> Result<Vec<Orphan>> {
-    let options = ListNetworksOptionsBuilder::default()
-        .filters(&labels::any_filter())
-        .build();
-    let listed = engine.asked.list_networks(Some(options)).await;
-    let listed = listed.map_err(engine.doing("list networks"))?;
+    let listed = network::listed(engine, labels::any_filter()).await?;
     let orphans = listed.into_iter().filter_map(|found| {
         let created = found.created.and_then(|text| text.parse().ok());
         let identity = labels::identity(&found.labels?)?;

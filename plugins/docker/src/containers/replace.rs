@@ -6,7 +6,7 @@ use bollard::models::{ContainerInspectResponse, HostConfig};
 use serde_json::json;
 
 use crate::config::settings::Settings;
-use crate::containers::anonymous_volumes::{AnonymousVolumes, Volumes};
+use crate::containers::anonymous_volumes::{Volumes, announce_volumes};
 use crate::containers::{find, labels, remove, volume_marker};
 use crate::engine::client::{Engine, SETTLE, appearing};
 
@@ -34,7 +34,7 @@ pub async fn remove_old(
     engine: &Engine,
     cx: &Context,
     settings: &Settings,
-    fate: AnonymousVolumes,
+    drops_volumes: bool,
     state: &mut State,
 ) -> Result<()> {
     if let (None, Some(name)) = (state.get(find::ID), state.str(find::NAME)) {
@@ -54,13 +54,13 @@ pub async fn remove_old(
         }
         let mut volumes = inherited(state);
         volumes.extend(anonymous_volumes(engine, settings, &found).await?);
-        fate.announce(engine, cx, &found, &volumes).await;
+        announce_volumes(engine, cx, &found, &volumes, drops_volumes).await;
         state.set(INHERITED, json!(volumes));
         volume_marker::create(engine, cx, state, &Vec::from_iter(volumes.into_values())).await?;
         begin(state)?;
         remove::remove_without_volumes(engine, cx, &found.id.unwrap_or_default()).await?;
     }
-    if fate == AnonymousVolumes::Drop {
+    if drops_volumes {
         state.remove(INHERITED);
     }
     state.remove(find::ID);

@@ -1,5 +1,7 @@
 //! The places of a container in its networks: addresses, names and links.
 
+use std::collections::HashMap;
+
 use banquet_sdk::{Context, Result};
 use bollard::models::{
     EndpointIpamConfig, EndpointSettings, NetworkConnectRequest, NetworkDisconnectRequest,
@@ -10,6 +12,17 @@ use crate::containers::{container, find, labels};
 use crate::engine::client::Engine;
 use crate::engine::errors::gone;
 use crate::networks::attachment::Attachment;
+
+/// The places of a container, by the name of the network.
+pub type Endpoints = HashMap<String, EndpointSettings>;
+
+pub async fn endpoints(engine: &Engine, id: &str) -> Result<Endpoints> {
+    let found = find::inspect(engine, id).await?.ok_or_else(gone)?;
+    Ok(found
+        .network_settings
+        .and_then(|it| it.networks)
+        .unwrap_or_default())
+}
 
 /// The request for a user-defined network. There the engine reads links only from the endpoint.
 pub fn endpoint(attachment: &Attachment, cx: &Context, spec: &Spec) -> EndpointSettings {
@@ -33,11 +46,7 @@ pub async fn connect_more(engine: &Engine, cx: &Context, spec: &Spec, id: &str) 
     if spec.more_networks.is_empty() {
         return Ok(());
     }
-    let found = find::inspect(engine, id).await?.ok_or_else(gone)?;
-    let joined = found
-        .network_settings
-        .and_then(|it| it.networks)
-        .unwrap_or_default();
+    let joined = endpoints(engine, id).await?;
     for attachment in &spec.more_networks {
         let name = &attachment.network;
         if joined.contains_key(name) {
@@ -89,10 +98,8 @@ pub async fn reach_linked_containers(engine: &Engine, cx: &Context, spec: &mut S
             continue;
         }
         let target = find::inspect(engine, name).await?;
-        let labels = target
-            .as_ref()
-            .and_then(|it| labels::identity(it.config.as_ref()?.labels.as_ref()?));
-        if labels.is_some_and(|it| {
+        let labels = target.as_ref().and_then(find::labels_of);
+        if labels.and_then(labels::identity).is_some_and(|it| {
             it.project == cx.identity.project && it.cluster == cx.identity.cluster
         }) {
             continue;

@@ -229,7 +229,10 @@ async fn of_cluster(engine: &Engine, cx: &Context, cluster: &str) -> Result<Vec<
     Ok(networks)
 }
 
-async fn listed(engine: &Engine, filters: HashMap<String, Vec<String>>) -> Result<Vec<Network>> {
+pub async fn listed(
+    engine: &Engine,
+    filters: HashMap<String, Vec<String>>,
+) -> Result<Vec<Network>> {
     let options = ListNetworksOptionsBuilder::default()
         .filters(&filters)
         .build();

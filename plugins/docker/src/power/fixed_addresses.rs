@@ -1,29 +1,15 @@
 //! Takes the fixed addresses from a container that is off. For that it must leave their networks and
 //! join them again, so the state has its names and options meanwhile.
 
-use std::collections::HashMap;
-
 use banquet_sdk::{Result, State};
 use bollard::models::EndpointSettings;
 use serde_json::json;
 
-use crate::containers::find;
 use crate::engine::client::Engine;
-use crate::engine::errors::gone;
-use crate::networks::attach;
+use crate::networks::attach::{self, Endpoints, endpoints};
 
 /// State key: the endpoints that the container has yet to get, by network.
 pub const PENDING: &str = "docker_pending_networks";
-
-type Endpoints = HashMap<String, EndpointSettings>;
-
-pub async fn endpoints(engine: &Engine, id: &str) -> Result<Endpoints> {
-    let found = find::inspect(engine, id).await?.ok_or_else(gone)?;
-    Ok(found
-        .network_settings
-        .and_then(|it| it.networks)
-        .unwrap_or_default())
-}
 
 pub async fn remove(engine: &Engine, id: &str, state: &mut State) -> Result<()> {
     let all = endpoints(engine, id).await?.into_iter();

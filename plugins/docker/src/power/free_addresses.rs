@@ -5,17 +5,16 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use banquet_sdk::Result;
 
-use super::fixed_addresses;
 use super::placeholders::parse_all;
 use crate::engine::client::Engine;
-use crate::networks::network;
+use crate::networks::{attach, network};
 
 /// For each range. Placeholders and other members may take the first ones.
 const COUNT: usize = 32;
 
 pub async fn list(engine: &Engine, container: &str) -> Result<Vec<IpAddr>> {
     let mut free = Vec::new();
-    for name in fixed_addresses::endpoints(engine, container).await?.keys() {
+    for name in attach::endpoints(engine, container).await?.keys() {
         let found = network::inspect(engine, name).await?;
         let users = found.containers.unwrap_or_default();
         let used = Vec::from_iter(

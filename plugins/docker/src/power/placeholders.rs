@@ -13,7 +13,7 @@ use bollard::models::{EndpointIpamConfig, EndpointSettings};
 use serde_json::json;
 
 use super::last_addresses::Addresses;
-use super::{fixed_addresses, silence};
+use super::silence;
 use crate::containers::create::Shared;
 use crate::containers::{find, remove};
 use crate::engine::client::Engine;
@@ -102,7 +102,7 @@ impl<'a> Placeholders<'a> {
         let mut unneeded = Vec::new();
         for session in &self.started {
             let name = session.container();
-            let mut spare = fixed_addresses::endpoints(self.engine, name).await?;
+            let mut spare = attach::endpoints(self.engine, name).await?;
             let joined = spare.len();
             spare.retain(|_, it| {
                 !parse_all([&it.ip_address, &it.global_ipv6_address])

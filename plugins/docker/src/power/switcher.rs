@@ -14,7 +14,7 @@ use crate::containers::create::Shared;
 use crate::containers::power::switch;
 use crate::engine::client::{Engine, lock};
 use crate::networks::reach::Destination;
-use crate::networks::{addresses, links};
+use crate::networks::{addresses, attach, links};
 
 /// State key: the container may be running with all its packets dropped.
 const SILENCED: &str = "docker_silenced";
@@ -76,11 +76,7 @@ impl Switcher<'_> {
             ));
         }
         let _turn = address_lock(self.shared, self.cx).write_owned().await;
-        let networks = Vec::from_iter(
-            fixed_addresses::endpoints(engine, &self.id)
-                .await?
-                .into_keys(),
-        );
+        let networks = Vec::from_iter(attach::endpoints(engine, &self.id).await?.into_keys());
         let old = last_addresses::of_member(cx, state);
         fixed_addresses::remove(engine, &self.id, state).await?;
         let mut placeholders = Placeholders::new(engine, cx, self.shared, networks, old);

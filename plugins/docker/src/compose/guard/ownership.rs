@@ -11,13 +11,11 @@ use super::route::Kind;
 use super::rules::{Denial, Rules};
 use crate::compose::explain::PROJECT_LABEL;
 use crate::compose::mounts::sharing::name_of;
-use crate::containers::{find, labels};
+use crate::containers::{find, labels, replace};
 use crate::engine::errors::{Cause, cause};
 
 /// Begins the names of the containers and volumes of Buildx.
 pub const BUILDER_PREFIX: &str = "buildx_buildkit_";
-/// The length of the name of an anonymous volume.
-const ANONYMOUS_LENGTH: usize = 64;
 
 type Labels = HashMap<String, String>;
 
@@ -120,7 +118,7 @@ impl Rules<'_> {
 
     /// The engine creates anonymous volumes by itself, without labels.
     async fn is_anonymous_of_test(&self, name: &str, is_old: bool) -> Result<bool> {
-        if name.len() != ANONYMOUS_LENGTH || !name.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        if !replace::is_generated_name(name) {
             return Ok(false);
         }
         let filter = HashMap::from([("volume".to_owned(), vec![name.to_owned()])]);

@@ -24,15 +24,12 @@ use super::transfer::{Job, Outcome, Transfers};
 use super::{users, workstation};
 use crate::compose::isolation::resource_name;
 use crate::containers::labels;
-use crate::engine::client::Engine;
-use crate::helper::Helpers;
 
 /// The version of the engine's API that can mount a part of a volume.
 const SUBPATH_API: (usize, usize) = (1, 45);
 
 pub struct Placement<'a> {
-    pub engine: &'a Engine,
-    pub helpers: &'a Helpers,
+    pub helper: FileHelper<'a>,
     pub cx: &'a Context,
     pub policy: &'a Policy,
     pub model: &'a Value,
@@ -97,7 +94,7 @@ impl Placement<'_> {
     }
 
     async fn announce(&self, requests: &[Request]) -> Result<()> {
-        let containers = list_foreign_containers(self.engine).await?;
+        let containers = list_foreign_containers(self.helper.engine).await?;
         for request in requests.iter().filter(|request| !request.exists) {
             let name = describe_source(self.policy, &request.source);
             let starts_empty = request
@@ -133,7 +130,7 @@ impl Placement<'_> {
         };
         for request in &mut homeless {
             request.user =
-                users::find_common_user(self.engine, self.cx, self.model, &request.services)
+                users::find_common_user(self.helper.engine, self.cx, self.model, &request.services)
                     .await?;
         }
         Ok(homeless)
@@ -154,7 +151,7 @@ impl Placement<'_> {
             jobs.push(self.create_destination(request, destination).await?);
         }
         let transfers = Transfers {
-            helper: self.helper(),
+            helper: self.helper,
             cx: self.cx,
             policy: self.policy,
             volumes: &self.model["volumes"],
@@ -187,16 +184,17 @@ impl Placement<'_> {
             });
         }
         let name = resource_name(identity, &request.source.copy_name());
-        let mut volume = self.engine.asked.inspect_volume(&name).await;
+        let engine = self.helper.engine;
+        let mut volume = engine.asked.inspect_volume(&name).await;
         if volume.is_err() {
             let options = VolumeCreateRequest {
                 name: Some(name.clone()),
                 labels: Some(labels::of_cluster(identity)),
                 ..VolumeCreateRequest::default()
             };
-            volume = self.engine.docker.create_volume(options).await;
+            volume = engine.docker.create_volume(options).await;
         }
-        let volume = volume.map_err(self.engine.doing("create the volume of a private mount"))?;
+        let volume = volume.map_err(engine.doing("create the volume of a private mount"))?;
         Ok(Job {
             request,
             place: Place::Volume {
@@ -259,14 +257,14 @@ impl Placement<'_> {
             .iter()
             .flat_map(|candidate| candidate.expected.clone())
             .collect();
-        let is_any_unseen = check_from_inside(self.helper(), &all).await.is_err();
+        let is_any_unseen = check_from_inside(self.helper, &all).await.is_err();
         for Candidate {
             request,
             place,
             expected,
         } in candidates
         {
-            if is_any_unseen && let Err(error) = check_from_inside(self.helper(), &expected).await {
+            if is_any_unseen && let Err(error) = check_from_inside(self.helper, &expected).await {
                 let name = describe_source(self.policy, &request.source);
                 let error = error.while_doing(format!(
                     "look at the copy of {name} from inside a container"
@@ -299,15 +297,7 @@ impl Placement<'_> {
     }
 
     fn has_subpaths(&self) -> bool {
-        let api = self.engine.asked.client_version();
+        let api = self.helper.engine.asked.client_version();
         self.compose_has_subpaths && (api.major_version, api.minor_version) >= SUBPATH_API
-    }
-
-    fn helper(&self) -> FileHelper<'_> {
-        FileHelper {
-            engine: self.engine,
-            helpers: self.helpers,
-            identity: &self.cx.identity,
-        }
     }
 }

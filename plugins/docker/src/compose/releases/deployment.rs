@@ -11,9 +11,9 @@ use tokio::time::Instant;
 use super::interruption::interrupt;
 use super::jobs;
 use super::target::Target;
+use crate::compose::driver::Compose;
 use crate::compose::health::Subject;
 use crate::compose::resolved::Resolved;
-use crate::compose::services::ComposeServices;
 use crate::compose::settings::no_service;
 use crate::compose::settling::settle;
 use crate::compose::shared::Outcome;
@@ -37,7 +37,7 @@ struct Deployment<'a> {
 }
 
 pub async fn deploy(
-    services: &ComposeServices,
+    driver: &Compose,
     release: &Release,
     members: &mut [Participant],
     options: DeployOptions,
@@ -46,7 +46,7 @@ pub async fn deploy(
         return Ok(());
     };
     let cx = &first.cx.clone();
-    let target = Target::open(services, cx, &first.state, release).await?;
+    let target = Target::open(driver, cx, &first.state, release).await?;
     let engine = &target.engine;
     let deployment = Deployment {
         stack: target.stack()?,
@@ -91,12 +91,11 @@ pub async fn deploy(
             };
             queue.results.insert(subject.suite, outcome);
         } else if member.is_touched {
-            services
+            driver
                 .startup(engine, &member.cx)
                 .record_image_ports(&mut member.state)
                 .await?;
-            member::record_addresses(engine, services.reach(), &member.cx, &mut member.state)
-                .await?;
+            member::record_addresses(engine, driver.reach(), &member.cx, &mut member.state).await?;
         }
     }
     result?;

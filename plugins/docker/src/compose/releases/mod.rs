@@ -28,12 +28,12 @@ use banquet_sdk::{Context, Result, Section, State};
 
 use self::deployment::list_needed_members;
 use self::target::Target;
-use super::services::ComposeServices;
+use super::driver::Compose;
 use super::settings::Settings;
 use super::{member, secrets};
 
 #[async_trait]
-impl Releases for ComposeServices {
+impl Releases for Compose {
     fn list_dependencies(&self, cx: &Context) -> Vec<String> {
         let outline = cx
             .config::<Settings>()

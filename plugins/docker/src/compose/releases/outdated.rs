@@ -14,12 +14,12 @@ use super::edited::find_newer_file;
 use super::fingerprint::hash_image;
 use super::mounted_code::{list_mounted_paths, read_digests};
 use super::notes::{Notes, hash_job};
+use crate::compose::driver::Compose;
 use crate::compose::isolation::{container_name, escape, unescape};
 use crate::compose::mounts::copies::Copies;
 use crate::compose::mounts::policy::{Policy, Source};
 use crate::compose::mounts::sharing::describe_source;
 use crate::compose::resolved::Resolved;
-use crate::compose::services::ComposeServices;
 use crate::compose::settings::{Settings, Update};
 use crate::compose::stack::Stack;
 use crate::compose::stored_file::require_file;
@@ -42,14 +42,14 @@ struct Review<'a> {
 }
 
 pub async fn list_outdated(
-    services: &ComposeServices,
+    driver: &Compose,
     cx: &Context,
     state: &State,
     update: Option<&Update>,
 ) -> Result<Vec<Outdated>> {
     let settings: Settings = cx.config()?;
-    let engine = services.engine(cx, state).await?;
-    let cluster = services.clusters.get(cx);
+    let engine = driver.engine(cx, state).await?;
+    let cluster = driver.clusters.get(cx);
     let words = Release::read_words(state);
     let resolved = match update {
         Some(_) => cluster.take_update(&cx.identity.suite),
@@ -62,7 +62,7 @@ pub async fn list_outdated(
         return Ok(Vec::new());
     };
     let review = Review {
-        stack: services.stack(cx, &engine, &cluster, settings.project(cx)?),
+        stack: driver.stack(cx, &engine, &cluster, settings.project(cx)?),
         resolved,
         policy: settings.policy(cx)?,
         stored: require_file(cx)?,

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{Context, Result, State};
 
+use crate::compose::driver::Compose;
 use crate::compose::resolved::Resolved;
-use crate::compose::services::ComposeServices;
 use crate::compose::settings::Settings;
 use crate::compose::shared::Cluster;
 use crate::compose::stack::Stack;
 use crate::engine::client::Engine;
 
 pub struct Target<'a> {
-    services: &'a ComposeServices,
+    driver: &'a Compose,
     cx: &'a Context,
     pub settings: Settings,
     pub engine: Engine,
@@ -23,17 +23,17 @@ pub struct Target<'a> {
 
 impl<'a> Target<'a> {
     pub async fn open(
-        services: &'a ComposeServices,
+        driver: &'a Compose,
         cx: &'a Context,
         state: &State,
         release: &Release,
     ) -> Result<Self> {
-        let cluster = services.clusters.get(cx);
+        let cluster = driver.clusters.get(cx);
         Ok(Self {
-            services,
+            driver,
             cx,
             settings: cx.config()?,
-            engine: services.engine(cx, state).await?,
+            engine: driver.engine(cx, state).await?,
             resolved: cluster.resolved(cx, &release.words).await?,
             cluster,
         })
@@ -42,7 +42,7 @@ impl<'a> Target<'a> {
     pub fn stack(&self) -> Result<Stack<'_>> {
         let project = self.settings.project(self.cx)?;
         Ok(self
-            .services
+            .driver
             .stack(self.cx, &self.engine, &self.cluster, project))
     }
 }
