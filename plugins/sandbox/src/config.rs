@@ -1,11 +1,10 @@
 //! The keys of the driver and of the transport.
 
 use banquet_sdk::lenient;
+use banquet_sdk_tools::internet::Internet;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
-
-use crate::Internet;
 
 with_defaults! {
     /// Keys of the driver `sandbox`.
@@ -26,16 +25,9 @@ with_defaults! {
         #[serde(deserialize_with = "lenient::whole_seconds")]
         #[schemars(with = "lenient::Seconds")]
         pub stop_timeout: u64 = 10,
+        /// Directories of the instance that the step `recreate` keeps, such as `/data`.
+        pub volumes: Vec<String>,
     }
-}
-
-// `Config` is released, and cannot get more fields.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(default)]
-pub(crate) struct Storage {
-    /// Directories of the instance that the step `recreate` keeps, such as `/data`.
-    #[cfg_attr(not(target_os = "linux"), allow(dead_code))]
-    pub volumes: Vec<String>,
 }
 
 with_defaults! {

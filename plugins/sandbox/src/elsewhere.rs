@@ -10,7 +10,6 @@ use banquet_sdk::{
     Status, Transport,
 };
 
-use crate::config::Storage;
 use crate::{Config, TransportConfig};
 
 /// There are no helpers without Linux.
@@ -39,7 +38,7 @@ impl SandboxDriver {
 #[async_trait]
 impl Driver for SandboxDriver {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("sandbox", crate::SUMMARY).with::<Storage>()
+        PluginInfo::of::<Config>("sandbox", crate::SUMMARY)
     }
 
     fn capabilities(&self) -> Capabilities {

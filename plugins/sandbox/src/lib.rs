@@ -28,7 +28,6 @@ mod wire;
 
 #[cfg(target_os = "linux")]
 pub use apparmor::apparmor_profile;
-pub use banquet_sdk_tools::internet::{Destination, Internet};
 pub use config::{Config, TransportConfig};
 #[cfg(not(target_os = "linux"))]
 pub use elsewhere::{SandboxDriver, SandboxTransport, helper_main};
@@ -38,7 +37,8 @@ pub use helper::helper_main;
 pub use host::{SandboxDriver, SandboxTransport};
 
 /// First argument of a process that is a helper and not a kitchen.
-pub const HELPER: &str = "__sandbox";
+#[cfg(target_os = "linux")]
+const HELPER: &str = "__sandbox";
 
 /// One line for people.
 const SUMMARY: &str = "Linux namespaces: no engine, no image, no root needed";

@@ -193,13 +193,17 @@ pub enum Answer {
     Exited(i32),
     /// Everything was done.
     Done,
-    Failed {
-        /// A fragment: "mount the overlay: operation not permitted".
-        message: String,
-        /// The system's number of the error, where it had one.
-        errno: Option<i32>,
-        cause: Option<FailureCause>,
-    },
+    Failed(Failure),
+}
+
+/// Why a helper could not do what it was asked.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Failure {
+    /// A fragment: "mount the overlay: operation not permitted".
+    pub message: String,
+    /// The system's number of the error, where it had one.
+    pub errno: Option<i32>,
+    pub cause: Option<FailureCause>,
 }
 
 /// A failure for which the kitchen has advice.

@@ -3,16 +3,8 @@
 use std::io;
 use std::os::fd::OwnedFd;
 
-use crate::wire;
-use crate::wire::{Answer, FailureCause};
-
-/// Why a request failed: what was being done, and what the system said.
-#[derive(Debug)]
-pub(super) struct Failure {
-    pub(super) message: String,
-    pub(super) errno: Option<i32>,
-    pub(super) cause: Option<FailureCause>,
-}
+pub(super) use crate::wire::Failure;
+use crate::wire::{self, Answer, FailureCause};
 
 pub(super) type Result<T> = std::result::Result<T, Failure>;
 
@@ -60,11 +52,7 @@ pub(super) fn answer(socket: &OwnedFd, answer: &Answer) -> Result<()> {
 }
 
 pub(super) fn refuse(socket: &OwnedFd, failure: Failure) {
-    let failed = Answer::Failed {
-        message: failure.message,
-        errno: failure.errno,
-        cause: failure.cause,
-    };
+    let failed = Answer::Failed(failure);
     // Nobody is left to hear it if this fails.
     let _ = wire::send(socket, &failed, &[]);
 }

@@ -3,12 +3,13 @@
 
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsFd, OwnedFd};
 use std::process::Stdio;
 
 use banquet_sdk_tools::procfs::{process_ids, stat_of};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use rustix::io::retry_on_intr;
 use rustix::pipe::{PipeFlags, pipe_with};
 use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions, kill_process, pidfd_open, waitpid};
 use rustix::thread::ThreadNameSpaceType;
@@ -44,7 +45,7 @@ pub fn run(socket: &OwnedFd, run: &Run) -> Result<()> {
     if !alive {
         let code = status.map_or(1, |(_, status)| shell::code(status));
         answer(socket, &Answer::Exited(code))?;
-        wait_for(socket.as_fd(), PollFlags::empty()).doing("wait for the kitchen")?;
+        wait(&mut [PollFd::new(socket, PollFlags::empty())]).doing("wait for the kitchen")?;
     }
     discard(out.0, err.0).doing("keep the pipes open")
 }
@@ -198,15 +199,7 @@ fn discard(out: OwnedFd, err: OwnedFd) -> io::Result<()> {
     Ok(())
 }
 
-fn wait_for(fd: BorrowedFd<'_>, flags: PollFlags) -> io::Result<()> {
-    wait(&mut [PollFd::from_borrowed_fd(fd, flags)])
-}
-
 fn wait(watched: &mut [PollFd<'_>]) -> io::Result<()> {
-    loop {
-        match poll(watched, None) {
-            Err(rustix::io::Errno::INTR) => {}
-            other => return Ok(other.map(drop)?),
-        }
-    }
+    retry_on_intr(|| poll(watched, None))?;
+    Ok(())
 }

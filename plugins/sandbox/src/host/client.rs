@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 use super::subids::{self, Users};
 use crate::HELPER;
 use crate::labels::Labels;
-use crate::wire::{self, Answer, FailureCause, Request, Target};
+use crate::wire::{self, Answer, Failure, FailureCause, Request, Target};
 
 pub const UNEXPECTED: &str = "the helper gave another answer than expected";
 
@@ -111,7 +111,7 @@ impl Call {
 /// The next answer on `socket`, with the files that come along. A failure is an error.
 pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)> {
     match receive(socket).await? {
-        (Answer::Failed { message, cause, .. }, _) => Err(explain(&message, cause)),
+        (Answer::Failed(failure), _) => Err(explain(failure)),
         received => Ok(received),
     }
 }
@@ -145,9 +145,9 @@ pub async fn receive(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)
 }
 
 /// An error of a helper, with what to do about it where that can be known.
-pub fn explain(message: &str, cause: Option<FailureCause>) -> Error {
-    let error = Error::machine(message);
-    if cause == Some(FailureCause::NatRefused) {
+pub fn explain(failure: Failure) -> Error {
+    let error = Error::machine(failure.message);
+    if failure.cause == Some(FailureCause::NatRefused) {
         return error.hint("`internet: true` needs a kernel with nf_tables and its NAT.");
     }
     error

@@ -30,7 +30,6 @@ use super::state::{
 use super::subids::Users;
 use super::{doctor, hosts, image, keys, names, owners, processes, restriction, volumes};
 use crate::Config;
-use crate::config::Storage;
 use crate::labels::{self, Labels, new_id};
 use crate::wire::{Answer, Boot, Request, Target, Transfer};
 
@@ -118,8 +117,8 @@ impl SandboxDriver {
                 .start_transfer(cx, state, disk, Request::LoadLayer)
                 .await?;
             let (answer, _) = receive(&mut call.socket.split().0).await?;
-            if let Answer::Failed { message, cause, .. } = answer {
-                return Err(explain(Error::machine(message), cause));
+            if let Answer::Failed(failure) = answer {
+                return Err(explain(Error::machine(failure.message), failure.cause));
             }
         }
         let (service_directories, owners) = match (limits.as_ref().map(|it| &it.users), &rootfs) {
@@ -141,7 +140,7 @@ impl SandboxDriver {
             resolv_conf: names::resolv_conf(online.then_some(gateway)),
             service_directories,
             owners,
-            volumes: volumes::read(cx)?,
+            volumes: volumes::normalize(&config.volumes)?,
             discards_layer: matches!(source, LayerSource::Image),
         });
         let labels = Labels::of_instance("boot", &cx.identity, &id);
@@ -284,14 +283,12 @@ const WEAKER: [WeakSetting; 1] = [WeakSetting {
 #[async_trait]
 impl Driver for SandboxDriver {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("sandbox", crate::SUMMARY)
-            .with::<Storage>()
-            .weaker(&WEAKER)
+        PluginInfo::of::<Config>("sandbox", crate::SUMMARY).weaker(&WEAKER)
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
-        volumes::read(cx)?;
+        volumes::normalize(&config.volumes)?;
         match &*config.rootfs {
             "host" => Ok(()),
             rootfs => banquet_sdk_tools::tool::required(cx, "rootfs", rootfs).map(drop),

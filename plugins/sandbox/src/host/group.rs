@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{Read, Seek, Write};
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::internet::Internet;
 use banquet_sdk_tools::procfs::parse_routes;
 use banquet_sdk_tools::tasks::spawn_blocking;
 use serde::{Deserialize, Serialize};
@@ -15,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use super::client::Helper;
 use super::subids::Users;
 use super::{names, processes};
-use crate::Internet;
 use crate::labels::{Labels, new_id};
 use crate::wire::Permits;
 use crate::wire::{Answer, Request, Target};
@@ -224,7 +225,7 @@ impl Group {
             Internet::Off => permits.remove(&address),
         };
         if permits.is_empty() {
-            return remove(&path);
+            return Ok(remove_if_exists(&path)?);
         }
         let text = serde_json::to_string(&permits).map_err(std::io::Error::from)?;
         if text == known {
@@ -277,14 +278,9 @@ impl Group {
             processes::kill(cx, keeper.target.process, handle).await?;
         }
         processes::kill_all(cx, |labels| is_of_group(cx, labels)).await?;
-        remove(&Self::permits(cx))?;
-        remove(&Self::path(cx))
+        remove_if_exists(&Self::permits(cx))?;
+        Ok(remove_if_exists(&Self::path(cx))?)
     }
-}
-
-/// Removes a file; success where there is none.
-fn remove(path: &Path) -> Result<()> {
-    Ok(banquet_sdk_tools::files::remove_if_exists(path)?)
 }
 
 fn is_of_group(cx: &Context, labels: &Labels) -> bool {

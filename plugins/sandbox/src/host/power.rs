@@ -5,13 +5,13 @@ use std::net::Ipv4Addr;
 use banquet_macros::async_trait;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{Context, Result, State};
+use banquet_sdk_tools::internet::Internet;
 use rustix::process::Signal;
 
 use super::driver::{LayerSource, SandboxDriver};
 use super::group::Group;
 use super::state::{layer_of, live_init, placed};
 use super::{keys, processes};
-use crate::Internet;
 use crate::labels::Labels;
 use crate::wire::Request;
 

@@ -101,9 +101,7 @@ pub fn signal_all(init: Process, kind: Signal) -> Result<BTreeSet<u32>> {
             }
             done.insert(pid);
         }
-        next = fs::read_dir("/proc")?
-            .flatten()
-            .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        next = process_ids()
             .filter(|pid| !done.contains(pid) && namespace(*pid).as_ref() == Some(&inside))
             .collect();
     }

@@ -11,7 +11,7 @@ use banquet_sdk_tools::os::quote;
 use super::client::{Helper, receive};
 use crate::apparmor::{apparmor_profile, profile_name};
 use crate::labels::{Labels, new_id};
-use crate::wire::{Answer, Request};
+use crate::wire::{Answer, Failure, Request};
 
 const PROBE_LIMIT: Duration = Duration::from_secs(20);
 const APPARMOR_SETTING: &str = "kernel.apparmor_restrict_unprivileged_userns";
@@ -54,7 +54,7 @@ async fn probe(helper: &Helper, cx: &Context) -> Option<(String, Cause)> {
         receive(&mut call.socket.split().0).await
     });
     let (answer, _) = tokio::time::timeout(PROBE_LIMIT, asking).await.ok()?.ok()?;
-    let Answer::Failed { message, errno, .. } = answer else {
+    let Answer::Failed(Failure { message, errno, .. }) = answer else {
         return None;
     };
     let cause = find_cause(errno?, rustix::process::geteuid().is_root(), read_setting)?;

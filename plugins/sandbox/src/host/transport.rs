@@ -186,7 +186,7 @@ impl Connection for Sandbox {
             let _ = socket.shutdown(Shutdown::Write);
             let answer = wire::receive(&mut &*socket)?;
             match answer {
-                Some(Answer::Failed { .. }) => {}
+                Some(Answer::Failed(_)) => {}
                 _ => sent?,
             }
             Ok(answer)
@@ -232,8 +232,8 @@ impl Connection for Sandbox {
         let mut call = call.map_err(mark_lost)?;
         let received = receive(&mut call.socket.split().0).await;
         let (answer, mut files) = received.map_err(mark_lost)?;
-        if let Answer::Failed { message, .. } = answer {
-            return Err(Error::machine(message));
+        if let Answer::Failed(failure) = answer {
+            return Err(Error::machine(failure.message));
         }
         let file = files
             .pop()
@@ -257,7 +257,7 @@ async fn stream(
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {
         Some(Answer::Done) => Ok(()),
-        Some(Answer::Failed { message, cause, .. }) => Err(explain(&message, cause)),
+        Some(Answer::Failed(failure)) => Err(explain(failure)),
         _ => Err(Error::machine("the helper process ended early")),
     }
 }

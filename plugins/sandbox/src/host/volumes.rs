@@ -2,17 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use banquet_sdk::{Context, Error, Result};
-
-use crate::config::Storage;
+use banquet_sdk::{Error, Result};
 
 /// Each boot mounts these anew.
 const RESERVED: [&str; 4] = ["dev", "proc", "run", "sys"];
 
 /// The paths in their shortest form, each before those inside of it.
-pub fn read(cx: &Context) -> Result<Vec<String>> {
+pub fn normalize(volumes: &[String]) -> Result<Vec<String>> {
     let mut paths = BTreeSet::new();
-    for path in cx.config::<Storage>()?.volumes {
+    for path in volumes {
         let names = Vec::from_iter(path.split('/').filter(|it| !matches!(*it, "" | ".")));
         let is_plain = path.starts_with('/') && !path.contains(':') && !names.contains(&"..");
         if !is_plain || names.first().is_none_or(|it| RESERVED.contains(it)) {
