@@ -32,7 +32,7 @@ pub async fn assign(
         return environment.save_network(&network);
     }
 
-    let leases = Leases::lock(cx).await?;
+    let leases = Leases::lock(cx, settings).await?;
     let others = leases.others(&network.name, environment)?;
     let leased = others.iter().flat_map(|it| &it.addresses);
     let leased: BTreeSet<Ipv4Addr> = leased.copied().collect();

@@ -53,13 +53,20 @@ pub struct Vagrant<'a> {
     pub file: Option<&'a str>,
 }
 
-impl Vagrant<'_> {
+impl<'a> Vagrant<'a> {
+    pub fn new(cx: &'a Context, settings: &'a Settings, root: &'a Path) -> Self {
+        Self {
+            cx,
+            settings,
+            root,
+            file: None,
+        }
+    }
+
     /// Runs `vagrant ARGUMENTS`, reporting what it does. Where another Vagrant holds the machine it
     /// is tried again until `lock_timeout`.
     pub async fn run(&self, arguments: &[&str]) -> Result<Found> {
-        self.tried(arguments, Some(&*self.cx.output))
-            .await
-            .map_err(|(error, _)| error)
+        self.try_run(arguments).await.map_err(|(error, _)| error)
     }
 
     /// As [`run`](Self::run), without events.

@@ -2,6 +2,7 @@
 
 use banquet_sdk::values::{SizeBase, parse_size};
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::text::unquoted;
 use serde_json::{Map, Value, json};
 
 use crate::ruby::{is_word, literal, text};
@@ -123,10 +124,7 @@ fn each(value: &Value) -> &[Value] {
 
 /// A value in quotes, whatever it is.
 fn quoted(value: &Value) -> String {
-    match value {
-        Value::String(value) => text(value),
-        other => text(&other.to_string()),
-    }
+    text(&unquoted(value))
 }
 
 fn virtualbox(key: &str, value: &Value) -> Vec<String> {

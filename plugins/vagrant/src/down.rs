@@ -66,12 +66,7 @@ async fn remove(
     provider: &str,
 ) -> Result<()> {
     let words = ["destroy", "--force", &place.machine];
-    let mut vagrant = Vagrant {
-        cx,
-        settings,
-        root: &place.environment.root,
-        file: None,
-    };
+    let mut vagrant = Vagrant::new(cx, settings, &place.environment.root);
     if place.environment.vagrantfile().is_file() {
         match vagrant.try_run(&words).await {
             Ok(_) => return Ok(()),
@@ -99,7 +94,7 @@ pub async fn dissolve(cx: &Context, settings: &Settings, cluster: &str) -> Resul
     if environment.root.is_dir() {
         let _held = environment.hold(cx, Hold::Alone).await?;
         if let Some(network) = environment.network()? {
-            leases::release(cx, &network)?;
+            leases::release(cx, settings, &network)?;
         }
         environment.remove()?;
     }

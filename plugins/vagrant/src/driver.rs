@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 
 use crate::environment::Hold;
 use crate::machine::{self, Place};
-use crate::settings::{MoreSettings, Settings};
+use crate::settings::Settings;
 use crate::{command, docker, doctor, down, orphans, up, warnings};
 
 /// Makes machines by the `vagrant` command line.
@@ -33,7 +33,6 @@ impl Driver for Vagrant {
     fn info(&self) -> PluginInfo {
         let summary = "machines of Vagrant, one environment a cluster";
         PluginInfo::of::<Settings>("vagrant", summary)
-            .with::<MoreSettings>()
             .weaker(&WEAKER)
             .paths([
                 LocalPath::file("/vagrantfiles/*"),
@@ -264,12 +263,7 @@ fn lenient(cx: &Context) -> Result<Settings> {
 }
 
 fn vagrant<'a>(cx: &'a Context, settings: &'a Settings, place: &'a Place) -> command::Vagrant<'a> {
-    command::Vagrant {
-        cx,
-        settings,
-        root: &place.environment.root,
-        file: None,
-    }
+    command::Vagrant::new(cx, settings, &place.environment.root)
 }
 
 /// The provider of the machine, as it was made.

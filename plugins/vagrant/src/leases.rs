@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::environment::Environment;
 use crate::network::Network;
-use crate::settings::{MoreSettings, Settings};
+use crate::settings::Settings;
 
 const LOCK_INTERVAL: Duration = Duration::from_millis(20);
 const LOCK_LIMIT: Duration = Duration::from_secs(120);
@@ -43,8 +43,8 @@ pub struct Leases {
 }
 
 impl Leases {
-    pub async fn lock(cx: &Context) -> Result<Self> {
-        let directory = directory(cx)?;
+    pub async fn lock(cx: &Context, settings: &Settings) -> Result<Self> {
+        let directory = directory(cx, settings)?;
         let failed = |error| failure(&directory, &error);
         let lock = open_lock(&directory).map_err(failed)?;
         let attempt = || async {
@@ -114,9 +114,9 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<Option<Lease>> {
 }
 
 /// Frees the addresses of a network whose machines are gone.
-pub fn release(cx: &Context, network: &Network) -> Result<()> {
+pub fn release(cx: &Context, settings: &Settings, network: &Network) -> Result<()> {
     // Without a directory, no lease was written.
-    let Ok(directory) = directory(cx) else {
+    let Ok(directory) = directory(cx, settings) else {
         return Ok(());
     };
     let path = file(&directory, &network.name);
@@ -169,9 +169,9 @@ fn file(directory: &Path, name: &str) -> PathBuf {
     directory.join(format!("{name}.json"))
 }
 
-fn directory(cx: &Context) -> Result<PathBuf> {
-    if let Some(directory) = MoreSettings::of(cx)?.lease_directory {
-        return Ok(Settings::path(cx, &directory).into());
+fn directory(cx: &Context, settings: &Settings) -> Result<PathBuf> {
+    if let Some(directory) = &settings.lease_directory {
+        return Ok(Settings::path(cx, directory).into());
     }
     files::state_home()
         .map(|state| state.join("banquet/vagrant-addresses"))

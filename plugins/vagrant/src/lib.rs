@@ -37,4 +37,3 @@ mod vagrantfile;
 mod warnings;
 
 pub use driver::Vagrant;
-pub use settings::Settings;

@@ -57,25 +57,17 @@ impl Place {
                 },
             },
             None => match &cx.identity.cluster {
-                Some(cluster) => Self::member(cx, cluster),
-                None => Self::alone(cx),
+                Some(cluster) => Self {
+                    environment: environment(cx, cluster),
+                    machine: cx.identity.instance.clone(),
+                    shared: true,
+                },
+                None => Self {
+                    environment: environment(cx, &cx.identity.instance),
+                    machine: ALONE.into(),
+                    shared: false,
+                },
             },
-        }
-    }
-
-    fn alone(cx: &Context) -> Self {
-        Self {
-            environment: environment(cx, &cx.identity.instance),
-            machine: ALONE.into(),
-            shared: false,
-        }
-    }
-
-    fn member(cx: &Context, cluster: &str) -> Self {
-        Self {
-            environment: environment(cx, cluster),
-            machine: cx.identity.instance.clone(),
-            shared: true,
         }
     }
 

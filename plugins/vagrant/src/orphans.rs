@@ -80,12 +80,7 @@ async fn machines(cx: &Context, settings: &Settings) -> Result<Vec<Orphan>> {
     if !cx.kitchen_dir.join("kitchen-vagrant").is_dir() {
         return Ok(Vec::new());
     }
-    let vagrant = Vagrant {
-        cx,
-        settings,
-        root: &cx.root,
-        file: None,
-    };
+    let vagrant = Vagrant::new(cx, settings, &cx.root);
     let asking = vagrant.ask(&["global-status"]);
     let known = command::answer(cx, command::program(settings), asking).await?;
     let mut homes: Vec<PathBuf> = known.homes.into_iter().map(PathBuf::from).collect();

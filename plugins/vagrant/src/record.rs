@@ -93,8 +93,6 @@ impl From<ReportedError> for Error {
         } else {
             ErrorKind::Machine
         };
-        let mut error = Self::new(kind, reported.message);
-        error.hints = reported.hints;
-        error
+        Self::new(kind, reported.message).with_hints(reported.hints)
     }
 }

@@ -111,12 +111,6 @@ pub struct Settings {
     pub kitchen_cache_directory: Option<PathBuf>,
     /// Seconds to wait for another Vagrant that holds a machine; default: 120.
     pub lock_timeout: Option<Seconds>,
-}
-
-/// Keys that are not part of the public [`Settings`].
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct MoreSettings {
     /// Scope of vagrant-cachier, if that plugin is installed: `:machine`, or `true` for the box.
     pub cachier: Value,
     /// Directory that records the addresses of all clusters on the workstation; default:
@@ -126,21 +120,6 @@ pub struct MoreSettings {
     pub use_sudo: Value,
     /// Without effect: use `kitchen plan`.
     pub dry_run: Value,
-}
-
-impl MoreSettings {
-    pub fn of(cx: &Context) -> Result<Self> {
-        cx.section.written().parse()
-    }
-
-    /// The Ruby symbol for `config.cache.scope`.
-    pub fn cachier_scope(&self) -> Option<&'static str> {
-        match &self.cachier {
-            scope if scope.is_null() || lenient::as_bool(scope) == Some(false) => None,
-            scope if scope == ":machine" => Some(":machine"),
-            _ => Some(":box"),
-        }
-    }
 }
 
 /// The private network of a cluster.
@@ -219,6 +198,15 @@ impl Settings {
         let default = || std::env::var("VAGRANT_DEFAULT_PROVIDER").ok();
         let named = self.provider.clone().or_else(default);
         named.unwrap_or_else(|| "virtualbox".into())
+    }
+
+    /// The Ruby symbol for `config.cache.scope`.
+    pub fn cachier_scope(&self) -> Option<&'static str> {
+        match &self.cachier {
+            scope if scope.is_null() || lenient::as_bool(scope) == Some(false) => None,
+            scope if scope == ":machine" => Some(":machine"),
+            _ => Some(":box"),
+        }
     }
 
     /// Whether machines are containers.

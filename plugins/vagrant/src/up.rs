@@ -128,12 +128,7 @@ impl<'a> Making<'a> {
     }
 
     fn vagrant(&self) -> Vagrant<'_> {
-        Vagrant {
-            cx: self.cx,
-            settings: self.settings,
-            root: &self.environment.root,
-            file: None,
-        }
+        Vagrant::new(self.cx, self.settings, &self.environment.root)
     }
 
     fn record(&self) -> Result<Record> {

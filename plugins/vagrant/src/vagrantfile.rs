@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 use crate::network::Network;
 use crate::record::Record;
 use crate::ruby;
-use crate::settings::{MoreSettings, Settings};
+use crate::settings::Settings;
 use crate::{customize, labels};
 
 const BUILTIN: &str = include_str!("Vagrantfile.hbs");
@@ -46,7 +46,7 @@ pub fn data(cx: &Context, settings: &Settings, record: &Record) -> Result<Value>
         "folders": folders(cx, settings)?,
         "customize": customize::lines(settings, &record.name, &arguments)?,
         "environment": environment(settings),
-        "cachier": MoreSettings::of(cx)?.cachier_scope(),
+        "cachier": settings.cachier_scope(),
     }))
 }
 
