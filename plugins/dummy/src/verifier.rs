@@ -39,35 +39,21 @@ pub struct Case {
     /// Name of the test.
     pub name: String,
     /// How it ended: `passed`, `failed` or `skipped`.
-    #[serde(default)]
-    pub status: Ending,
+    #[serde(default = "passed")]
+    pub status: CaseStatus,
     /// The message of the test.
     pub message: Option<String>,
 }
 
-/// How a test ended.
-#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Ending {
-    /// The test passes.
-    #[default]
-    Passed,
-    /// It did not.
-    Failed,
-    /// It was not run.
-    Skipped,
+fn passed() -> CaseStatus {
+    CaseStatus::Passed
 }
 
 impl From<Case> for TestCase {
     fn from(case: Case) -> Self {
-        let status = match case.status {
-            Ending::Passed => CaseStatus::Passed,
-            Ending::Failed => CaseStatus::Failed,
-            Ending::Skipped => CaseStatus::Skipped,
-        };
         Self {
             message: case.message,
-            ..Self::new(case.name, status)
+            ..Self::new(case.name, case.status)
         }
     }
 }
@@ -116,13 +102,7 @@ impl Verifier for Dummy {
         };
         act(cx, ErrorKind::Action, "verify", &behaviour).await?;
         if config.cases.is_empty() {
-            let name = "dummy".into();
-            let only = Case {
-                name,
-                status: Ending::Passed,
-                message: None,
-            };
-            return Ok(vec![only.into()]);
+            return Ok(vec![TestCase::new("dummy", CaseStatus::Passed)]);
         }
         Ok(config.cases.into_iter().map(TestCase::from).collect())
     }

@@ -62,14 +62,7 @@ impl Driver for LocalhostDriver {
     }
 
     fn routes(&self) -> &dyn Routes {
-        self
-    }
-}
-
-#[async_trait]
-impl Routes for LocalhostDriver {
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(true))
+        &driver::Exec
     }
 }
 

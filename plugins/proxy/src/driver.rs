@@ -76,7 +76,7 @@ impl Driver for Proxy {
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         // The configuration may have another driver by now: the state knows the host.
         let settings: Settings = cx.config()?;
-        let leases = Leases(settings.leases(cx)?);
+        let leases = settings.leases(cx)?;
         let is_lost = state.str("hostname").is_none();
         if settings.host.is_none()
             && let Some(lease) = leases.of(&cx.identity)?
@@ -109,7 +109,7 @@ impl Driver for Proxy {
         let is_ours = match (&settings.host, state.str("hostname")) {
             (_, None) => false,
             (Some(_), Some(_)) => true,
-            (None, Some(_)) => Leases(settings.leases(cx)?).of(&cx.identity)?.is_some(),
+            (None, Some(_)) => settings.leases(cx)?.of(&cx.identity)?.is_some(),
         };
         Ok(if is_ours {
             power_commands::status(state)
@@ -122,7 +122,7 @@ impl Driver for Proxy {
         let settings = Settings::of(cx)?;
         let mut findings = Vec::new();
         if settings.host.is_none()
-            && let Err(error) = Leases(settings.leases(cx)?).all()
+            && let Err(error) = settings.leases(cx)?.all()
         {
             findings.push(Finding {
                 message: error.message,
@@ -134,14 +134,14 @@ impl Driver for Proxy {
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
         let settings: Settings = cx.config()?;
-        let leases = Leases(settings.leases(cx)?);
+        let leases = settings.leases(cx)?;
         let all = leases.all()?.into_iter();
         Ok(all.map(|it| leases.orphan(&it, &it.host)).collect())
     }
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
         let settings: Settings = cx.config()?;
-        let leases = Leases(settings.leases(cx)?);
+        let leases = settings.leases(cx)?;
         if leases.is_held(orphan)? {
             leases.release(&orphan.identity)?;
         }
@@ -193,7 +193,7 @@ async fn restore_power(cx: &Context, settings: &Settings, state: &mut State) -> 
 
 /// A host of the pool that nobody else has; waits for one as long as the settings say.
 async fn lease(cx: &Context, settings: &Settings, state: &mut State) -> Result<Host> {
-    let leases = Leases(settings.leases(cx)?);
+    let leases = settings.leases(cx)?;
     let limit = cx.within(Duration::from_secs(settings.lease_timeout));
     let started = tokio::time::Instant::now();
     let mut has_announced_wait = false;

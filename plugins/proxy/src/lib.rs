@@ -5,4 +5,4 @@ mod driver;
 mod settings;
 
 pub use driver::Proxy;
-pub use settings::{Commands, Host, Settings};
+pub use settings::Settings;

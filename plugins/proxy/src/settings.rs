@@ -204,7 +204,7 @@ impl Settings {
     }
 
     /// Where the leases are.
-    pub fn leases(&self, cx: &Context) -> Result<PathBuf> {
-        Ok(Leases::locate(cx, self.lease_directory.as_deref())?.0)
+    pub fn leases(&self, cx: &Context) -> Result<Leases> {
+        Leases::locate(cx, self.lease_directory.as_deref())
     }
 }

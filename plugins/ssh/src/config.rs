@@ -1,6 +1,8 @@
 //! The keys of the `ssh` transport. Names and defaults are Test Kitchen's (transport/ssh.rb);
 //! what it does not have is marked.
 
+use std::sync::LazyLock;
+
 use banquet_sdk::lenient::{self, List, Seconds};
 use banquet_sdk::values::parse_boolean;
 use banquet_sdk::{Context, Result, Section, State};
@@ -164,9 +166,11 @@ with_defaults! {
 impl Config {
     /// The section with the state's values of the same names over it (transport/ssh.rb,
     /// `connection`). An error names the key at fault.
-    pub fn of(cx: &Context, state: &State, keys: &[String]) -> Result<Self> {
+    pub fn of(cx: &Context, state: &State) -> Result<Self> {
+        // A constant that takes long to derive from the schema.
+        static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| crate::info().keys());
         let mut section = Section::clone(&cx.section);
-        for key in keys {
+        for key in &*KEYS {
             if let Some(value) = state.get(key) {
                 section.values.insert(key.clone(), value.clone());
             }

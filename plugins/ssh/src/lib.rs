@@ -32,7 +32,7 @@ mod warnings;
 mod windows;
 
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_macros::async_trait;
 use banquet_sdk::{
@@ -41,7 +41,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::weaker;
 
-pub use config::{Config, HostKeys, Port, Switch};
+pub use config::Config;
 use connection::{Slot, SshConnection};
 use target::Target;
 
@@ -87,13 +87,6 @@ const WEAKER: [WeakSetting; 2] = [
     },
 ];
 
-/// Names of the transport's keys; values in a state under one of them win.
-fn keys() -> &'static [String] {
-    // A constant that takes long to derive from the schema.
-    static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| info().keys());
-    &KEYS
-}
-
 #[async_trait]
 impl Transport for Ssh {
     fn info(&self) -> PluginInfo {
@@ -101,23 +94,23 @@ impl Transport for Ssh {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        Config::of(cx, &State::in_memory(), keys()).map(drop)
+        Config::of(cx, &State::in_memory()).map(drop)
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
-        let config = Config::of(cx, &State::in_memory(), keys());
+        let config = Config::of(cx, &State::in_memory());
         config.map_or_else(|_| Vec::new(), |config| warnings::find(cx, config))
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
-        let config = Config::of(cx, state, keys())?;
+        let config = Config::of(cx, state)?;
         let target = Target::new(cx, &config)?;
         let connection = SshConnection::ready(cx, target, self.slot(cx)).await?;
         Ok(Box::new(connection))
     }
 
     fn target(&self, cx: &Context, state: &State) -> Result<banquet_sdk::Target> {
-        let config = Config::of(cx, state, keys())?;
+        let config = Config::of(cx, state)?;
         let target = Target::new(cx, &config)?;
         let hop = target.last();
         let credentials = &hop.credentials;
@@ -134,7 +127,7 @@ impl Transport for Ssh {
     }
 
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
-        let config = Config::of(cx, state, keys())?;
+        let config = Config::of(cx, state)?;
         Ok(login::command(&Target::new(cx, &config)?, &config))
     }
 }

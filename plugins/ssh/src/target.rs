@@ -380,10 +380,9 @@ mod tests {
             run: "r".into(),
         };
         let cx = Context::for_tests(identity, directory.path().into(), section);
-        let keys = crate::keys();
         let mut state = State::in_memory();
         state.set("hostname", "web");
-        Target::new(&cx, &Config::of(&cx, &state, keys)?)
+        Target::new(&cx, &Config::of(&cx, &state)?)
     }
 
     fn names(target: &Target) -> Vec<String> {

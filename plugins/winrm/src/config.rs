@@ -4,7 +4,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banquet_sdk::lenient::{self, Seconds, Text};
-use banquet_sdk::values::parse_port;
 use banquet_sdk::{Context, Error, Result, State, WinrmTarget};
 use banquet_sdk_tools::settings::seconds;
 use banquet_sdk_tools::with_defaults;
@@ -23,7 +22,7 @@ with_defaults! {
         /// Port of the service; default: 5985, with https 5986.
         #[serde(deserialize_with = "lenient::port")]
         #[schemars(schema_with = "lenient::port_schema")]
-        pub port: Option<Text>,
+        pub port: Option<u16>,
         /// An administrator of the machine, as `NAME` or `DOMAIN\NAME`.
         #[schemars(with = "Option<String>")]
         pub username: String = "administrator".into(),
@@ -55,7 +54,7 @@ with_defaults! {
         /// Port of Remote Desktop, for `kitchen login`; default: 3389.
         #[serde(deserialize_with = "lenient::port")]
         #[schemars(schema_with = "lenient::port_schema")]
-        pub rdp_port: Option<Text>,
+        pub rdp_port: Option<u16>,
         /// Attempts to reach a machine that has answered before.
         pub connection_retries: u32 = 5,
         /// Seconds between two attempts.
@@ -134,25 +133,13 @@ impl Config {
                 "/client_cert",
                 "a certificate needs `winrm_transport: ssl`",
             )),
-            _ => self.port().and(self.rdp_port()).map(drop),
+            _ => Ok(()),
         }
     }
 
     fn is_secure(&self) -> bool {
         self.scheme
             .map_or(self.winrm_transport == "ssl", |it| it == Scheme::Https)
-    }
-
-    fn port(&self) -> Result<u16> {
-        port(
-            "/port",
-            self.port.as_ref(),
-            if self.is_secure() { 5986 } else { 5985 },
-        )
-    }
-
-    pub fn rdp_port(&self) -> Result<u16> {
-        port("/rdp_port", self.rdp_port.as_ref(), 3389)
     }
 
     /// The domain, which may be empty, and the name of the user.
@@ -167,9 +154,10 @@ impl Config {
             Error::config("/hostname", "the driver gives no address of the machine")
                 .hint("Set `hostname` of the transport.")
         };
+        let usual_port = if self.is_secure() { 5986 } else { 5985 };
         Ok(WinrmTarget {
             hostname: self.hostname.clone().ok_or_else(unknown)?,
-            port: self.port()?,
+            port: self.port.unwrap_or(usual_port),
             username: self.username.clone(),
             password: self.password.clone().map(|it| it.0),
             ssl: self.is_secure(),
@@ -180,10 +168,4 @@ impl Config {
             certificate: self.client_cert.clone().zip(self.client_key.clone()),
         })
     }
-}
-
-fn port(key: &str, written: Option<&Text>, default: u16) -> Result<u16> {
-    written.map_or(Ok(default), |Text(text)| {
-        parse_port(text).map_err(|error| Error::config(key, error.to_string()))
-    })
 }

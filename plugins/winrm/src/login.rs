@@ -30,7 +30,7 @@ pub fn client() -> Result<PathBuf> {
 
 pub fn command(cx: &Context, config: &Config) -> Result<Command> {
     let mut target = config.target()?;
-    target.port = config.rdp_port()?;
+    target.port = config.rdp_port.unwrap_or(3389);
     let (address, (domain, user)) = (target.authority(), config.account());
     let mut command = Command::new(client()?);
     if cfg!(any(windows, target_os = "macos")) {

@@ -96,10 +96,9 @@ pub struct BootLog {
 impl BootLog {
     /// Begins at the present end of the console.
     pub fn new(member: &Member) -> Self {
-        let path = member.file(CONSOLE);
         Self {
-            offset: fs::metadata(&path).map_or(0, |it| it.len()),
-            path,
+            offset: end_offset(member),
+            path: member.file(CONSOLE),
             last_lines: VecDeque::new(),
             last_output: Instant::now(),
         }
