@@ -1,6 +1,7 @@
 //! Salt's answer to a highstate: what each state did.
 
 use banquet_sdk::{Changes, Context, Error, Line, Result, Stream};
+use banquet_sdk_tools::text::unquoted;
 use banquet_sdk_tools::tool::shorten_line;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -163,8 +164,7 @@ impl Highstate {
 fn text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
+        other => unquoted(other),
     }
 }
 

@@ -2,166 +2,144 @@
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk_tools::settings::or_false;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-/// Settings of the provisioner.
-#[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(default = "defaults")]
-pub struct Config {
-    /// Name of the formula to test: a directory beside the configuration. Its Python code
-    /// (`_modules`, `_states`, …) can be beside it.
-    pub formula: Option<String>,
-    /// Directory with states, below the configuration's.
-    pub state_collection: OrFalse<Text>,
-    /// Name that the collection has among the states; default: `formula`, else none.
-    pub collection_name: Option<String>,
-    /// Whether the configuration's directory holds all states.
-    pub is_file_root: bool,
-    /// Directory with `salt` (states) and perhaps `pillar`.
-    pub local_salt_root: Option<String>,
-    /// Repository with states, which the workstation clones.
-    pub remote_states: Option<RemoteStates>,
-    /// Directory with more formulas.
-    pub vendor_path: Option<String>,
-    /// More formulas that are copied to the instance.
-    pub dependencies: List<Dependency>,
-    /// Repositories of packages with formulas.
-    pub vendor_repo: Repositories,
-    /// What is applied: the content of the top file.
-    pub state_top: Map<String, Value>,
-    /// Whether the states' own top file is used instead.
-    pub state_top_from_file: bool,
-    /// Files of pillars to write, each with its content.
-    pub pillars: Option<Map<String, Value>>,
-    /// Files of pillars, each with the file of the workstation that is copied there.
-    pub pillars_from_files: Option<Map<String, Value>>,
-    /// The older name of `pillars_from_files`.
-    #[serde(rename = "pillars-from-files")]
-    pub pillars_from_files_dashed: Option<Map<String, Value>>,
-    /// Directories of pillars.
-    pub pillars_from_directories: List<Directory>,
-    /// Grains of the minion.
-    pub grains: Option<Map<String, Value>>,
-    /// Names of files and directories that stay on the workstation, beside `.kitchen`.
-    pub salt_copy_filter: List<String>,
-    /// Directory that arrives as `data`.
-    pub data_path: Option<String>,
-    /// Environment of states.
-    pub salt_env: String,
-    /// Environment of pillars; default: that of states.
-    pub pillar_env: Option<String>,
-    /// Directory of states, below `root_path`.
-    pub salt_file_root: String,
-    /// Directory of pillars, below `root_path`.
-    pub salt_pillar_root: String,
-    /// Directory of packaged formulas, below `root_path`.
-    pub salt_spm_root: String,
-    /// The top file, below `root_path`.
-    pub salt_state_top: String,
-    /// Directory of Salt's configuration, below `root_path`.
-    pub salt_config: String,
-    /// The minion's configuration, below `root_path`.
-    pub salt_minion_config: String,
-    /// File that is the minion's configuration, without ERB; default: a generated one.
-    pub salt_minion_config_template: Option<String>,
-    /// More of the minion's configuration.
-    pub salt_minion_extra_config: Map<String, Value>,
-    /// Files with more of the minion's configuration.
-    pub salt_minion_config_dropin_files: List<String>,
-    /// Name of the minion; default: the instance's host name.
-    pub salt_minion_id: Option<String>,
-    /// Log level of Salt.
-    pub log_level: Option<String>,
-    /// Whether the converge only shows what it would change.
-    pub dry_run: bool,
-    /// Whether Salt runs.
-    pub run_salt_call: bool,
-    /// The command that starts Salt, with its first arguments; default: `salt-call`.
-    pub salt_call_command: Option<String>,
-    /// Code to run before Salt; it must succeed.
-    pub pre_salt_command: Option<String>,
-    /// Code to run before everything else.
-    pub init_environment: Option<String>,
-    /// Code to run before the installation.
-    pub prepare_salt_environment: Option<String>,
-    /// Commands of the workstation to run beforehand. `%{sandbox_path}` is the directory that is
-    /// sent as `root_path`.
-    pub cache_commands: List<String>,
-    /// How a missing Salt is installed: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
-    /// `distrib`; `none` or false: not at all.
-    pub salt_install: Text,
-    /// Version to install. The instance must have it afterwards; default: any.
-    pub salt_version: Text,
-    /// The bootstrap script: a URL or a file.
-    pub salt_bootstrap_url: String,
-    /// Arguments of the bootstrap script; `%s` is `salt_version`.
-    pub salt_bootstrap_options: Text,
-    /// Package repository for Debian's family. One whose path has no `saltproject-deb` is read as
-    /// `REPO/VERSION CODENAME main`.
-    pub salt_apt_repo: String,
-    /// Address of the key of the apt repository.
-    pub salt_apt_repo_key: String,
-    /// Package repository for Ubuntu. The default is unmaintained.
-    pub salt_ppa: String,
-    /// Package repository for Red Hat's family; `%s` is `salt_version`.
-    pub salt_yum_repo: String,
-    /// Key of `salt_yum_repo`; `%s` is `salt_version`.
-    pub salt_yum_repo_key: String,
-    /// Key of its packages; `%s` is `salt_version`.
-    pub salt_yum_rpm_key: String,
-    /// Package with a repository for Red Hat's family, used instead of `salt_yum_repo` for the
-    /// latest version.
-    pub salt_yum_repo_latest: String,
-    /// The package for pip, `%s` is `salt_version`; or a file.
-    pub pip_pkg: String,
-    /// The program `pip` of the instance.
-    pub pip_bin: String,
-    /// Whether pip links instead of copying.
-    pub pip_editable: bool,
-    /// Where pip finds packages.
-    pub pip_index_url: Option<String>,
-    /// Where pip finds more packages.
-    pub pip_extra_index_url: List<String>,
-    /// Id of a key for encrypted pillars, which GnuPG of the workstation has.
-    pub gpg_key: Option<String>,
-    /// Directory of GnuPG on the workstation.
-    pub gpg_home: String,
+with_defaults! {
+    /// Settings of the provisioner.
+    #[derive(Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Config {
+        /// Name of the formula to test: a directory beside the configuration. Its Python code
+        /// (`_modules`, `_states`, …) can be beside it.
+        pub formula: Option<String>,
+        /// Directory with states, below the configuration's.
+        #[serde(deserialize_with = "or_false")]
+        pub state_collection: Option<Text>,
+        /// Name that the collection has among the states; default: `formula`, else none.
+        pub collection_name: Option<String>,
+        /// Whether the configuration's directory holds all states.
+        pub is_file_root: bool,
+        /// Directory with `salt` (states) and perhaps `pillar`.
+        pub local_salt_root: Option<String>,
+        /// Repository with states, which the workstation clones.
+        pub remote_states: Option<RemoteStates>,
+        /// Directory with more formulas.
+        pub vendor_path: Option<String>,
+        /// More formulas that are copied to the instance.
+        pub dependencies: List<Dependency>,
+        /// Repositories of packages with formulas.
+        pub vendor_repo: Repositories,
+        /// What is applied: the content of the top file.
+        pub state_top: Map<String, Value>,
+        /// Whether the states' own top file is used instead.
+        pub state_top_from_file: bool,
+        /// Files of pillars to write, each with its content.
+        pub pillars: Option<Map<String, Value>>,
+        /// Files of pillars, each with the file of the workstation that is copied there.
+        pub pillars_from_files: Option<Map<String, Value>>,
+        /// The older name of `pillars_from_files`.
+        #[serde(rename = "pillars-from-files")]
+        pub pillars_from_files_dashed: Option<Map<String, Value>>,
+        /// Directories of pillars.
+        pub pillars_from_directories: List<Directory>,
+        /// Grains of the minion.
+        pub grains: Option<Map<String, Value>>,
+        /// Names of files and directories that stay on the workstation, beside `.kitchen`.
+        pub salt_copy_filter: List<String>,
+        /// Directory that arrives as `data`.
+        pub data_path: Option<String>,
+        /// Environment of states.
+        pub salt_env: String = "base".into(),
+        /// Environment of pillars; default: that of states.
+        pub pillar_env: Option<String>,
+        /// Directory of states, below `root_path`.
+        pub salt_file_root: String = "/srv/salt".into(),
+        /// Directory of pillars, below `root_path`.
+        pub salt_pillar_root: String = "/srv/pillar".into(),
+        /// Directory of packaged formulas, below `root_path`.
+        pub salt_spm_root: String = "/srv/spm".into(),
+        /// The top file, below `root_path`.
+        pub salt_state_top: String = "/srv/salt/top.sls".into(),
+        /// Directory of Salt's configuration, below `root_path`.
+        pub salt_config: String = "/etc/salt".into(),
+        /// The minion's configuration, below `root_path`.
+        pub salt_minion_config: String = "/etc/salt/minion".into(),
+        /// File that is the minion's configuration, without ERB; default: a generated one.
+        pub salt_minion_config_template: Option<String>,
+        /// More of the minion's configuration.
+        pub salt_minion_extra_config: Map<String, Value>,
+        /// Files with more of the minion's configuration.
+        pub salt_minion_config_dropin_files: List<String>,
+        /// Name of the minion; default: the instance's host name.
+        pub salt_minion_id: Option<String>,
+        /// Log level of Salt.
+        pub log_level: Option<String>,
+        /// Whether the converge only shows what it would change.
+        pub dry_run: bool,
+        /// Whether Salt runs.
+        pub run_salt_call: bool = true,
+        /// The command that starts Salt, with its first arguments; default: `salt-call`.
+        pub salt_call_command: Option<String>,
+        /// Code to run before Salt; it must succeed.
+        pub pre_salt_command: Option<String>,
+        /// Code to run before everything else.
+        pub init_environment: Option<String>,
+        /// Code to run before the installation.
+        pub prepare_salt_environment: Option<String>,
+        /// Commands of the workstation to run beforehand. `%{sandbox_path}` is the directory that is
+        /// sent as `root_path`.
+        pub cache_commands: List<String>,
+        /// How a missing Salt is installed: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
+        /// `distrib`; `none` or false: not at all.
+        pub salt_install: Text = Text("bootstrap".into()),
+        /// Version to install. The instance must have it afterwards; default: any.
+        pub salt_version: Text = Text("latest".into()),
+        /// The bootstrap script: a URL or a file.
+        pub salt_bootstrap_url: String = BOOTSTRAP.into(),
+        /// Arguments of the bootstrap script; `%s` is `salt_version`.
+        pub salt_bootstrap_options: Text,
+        /// Package repository for Debian's family. One whose path has no `saltproject-deb` is read as
+        /// `REPO/VERSION CODENAME main`.
+        pub salt_apt_repo: String =
+            "https://packages.broadcom.com/artifactory/saltproject-deb".into(),
+        /// Address of the key of the apt repository.
+        pub salt_apt_repo_key: String = KEY.into(),
+        /// Package repository for Ubuntu. The default is unmaintained.
+        pub salt_ppa: String = "ppa:saltstack/salt".into(),
+        /// Package repository for Red Hat's family; `%s` is `salt_version`.
+        pub salt_yum_repo: String =
+            "https://packages.broadcom.com/artifactory/saltproject-rpm/".into(),
+        /// Key of `salt_yum_repo`; `%s` is `salt_version`.
+        pub salt_yum_repo_key: String = KEY.into(),
+        /// Key of its packages; `%s` is `salt_version`.
+        pub salt_yum_rpm_key: String = KEY.into(),
+        /// Package with a repository for Red Hat's family, used instead of `salt_yum_repo` for the
+        /// latest version.
+        pub salt_yum_repo_latest: String,
+        /// The package for pip, `%s` is `salt_version`; or a file.
+        pub pip_pkg: String = "salt==%s".into(),
+        /// The program `pip` of the instance.
+        pub pip_bin: String = "pip".into(),
+        /// Whether pip links instead of copying.
+        pub pip_editable: bool,
+        /// Where pip finds packages.
+        pub pip_index_url: Option<String> = Some("https://pypi.org/simple/".into()),
+        /// Where pip finds more packages.
+        pub pip_extra_index_url: List<String>,
+        /// Id of a key for encrypted pillars, which GnuPG of the workstation has.
+        pub gpg_key: Option<String>,
+        /// Directory of GnuPG on the workstation.
+        pub gpg_home: String = "~/.gnupg/".into(),
+    }
 }
 
 const BOOTSTRAP: &str =
     "https://github.com/saltstack/salt-bootstrap/releases/latest/download/bootstrap-salt.sh";
 const KEY: &str =
     "https://packages.broadcom.com/artifactory/api/security/keypair/SaltProjectKey/public";
-
-/// The values of keys that the file leaves out.
-fn defaults() -> Config {
-    Config {
-        salt_env: "base".into(),
-        salt_file_root: "/srv/salt".into(),
-        salt_pillar_root: "/srv/pillar".into(),
-        salt_spm_root: "/srv/spm".into(),
-        salt_state_top: "/srv/salt/top.sls".into(),
-        salt_config: "/etc/salt".into(),
-        salt_minion_config: "/etc/salt/minion".into(),
-        run_salt_call: true,
-        salt_install: Text("bootstrap".into()),
-        salt_version: Text("latest".into()),
-        salt_bootstrap_url: BOOTSTRAP.into(),
-        salt_apt_repo: "https://packages.broadcom.com/artifactory/saltproject-deb".into(),
-        salt_apt_repo_key: KEY.into(),
-        salt_ppa: "ppa:saltstack/salt".into(),
-        salt_yum_repo: "https://packages.broadcom.com/artifactory/saltproject-rpm/".into(),
-        salt_yum_repo_key: KEY.into(),
-        salt_yum_rpm_key: KEY.into(),
-        pip_pkg: "salt==%s".into(),
-        pip_bin: "pip".into(),
-        pip_index_url: Some("https://pypi.org/simple/".into()),
-        gpg_home: "~/.gnupg/".into(),
-        ..Config::default()
-    }
-}
 
 /// Keys without effect here: nothing is installed for verifiers, the highstate is shown as it is.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -185,23 +163,6 @@ pub struct WithoutEffect {
     pub run_list: Option<Value>,
     /// Without effect.
     pub attributes: Option<Value>,
-}
-
-/// A value, or none where it is `false`, as Ruby has it.
-#[derive(Debug, JsonSchema)]
-#[schemars(transparent)]
-pub struct OrFalse<T>(pub Option<T>);
-
-impl<T> Default for OrFalse<T> {
-    fn default() -> Self {
-        Self(None)
-    }
-}
-
-impl<'de, T: serde::de::DeserializeOwned> Deserialize<'de> for OrFalse<T> {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        or_false(deserializer).map(Self)
-    }
 }
 
 /// A repository with states.

@@ -92,11 +92,11 @@ pub fn remote(config: &Config) -> Option<&RemoteStates> {
 }
 
 fn is_collection(config: &Config) -> bool {
-    config.state_collection.0.is_some() || config.is_file_root || config.local_salt_root.is_some()
+    config.state_collection.is_some() || config.is_file_root || config.local_salt_root.is_some()
 }
 
 fn collection_directory(cx: &Context, config: &Config) -> Result<PathBuf> {
-    let from = match (&config.local_salt_root, &config.state_collection.0) {
+    let from = match (&config.local_salt_root, &config.state_collection) {
         (Some(local), _) => tool::required(cx, "local_salt_root", local)?.join("salt"),
         (None, Some(name)) if name.0 != "true" => tool::required(cx, "state_collection", &name.0)?,
         (None, _) => cx.root.clone(),
@@ -228,7 +228,7 @@ fn top(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
 }
 
 fn top_file(cx: &Context, config: &Config) -> Result<PathBuf> {
-    let from = match (&config.local_salt_root, &config.state_collection.0) {
+    let from = match (&config.local_salt_root, &config.state_collection) {
         (Some(local), _) => format!("{local}/salt/top.sls"),
         (None, Some(name)) if name.0 != "true" => format!("{}/top.sls", name.0),
         (None, _) => "top.sls".into(),
