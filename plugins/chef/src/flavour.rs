@@ -1,7 +1,6 @@
 //! The names under which Chef is called, and how they differ.
 
-use banquet_sdk::lenient::List;
-use banquet_sdk::{Alternative, Context, LocalPath, PluginInfo, Result, Retry, Shell};
+use banquet_sdk::{Alternative, Context, LocalPath, PluginInfo, Result, Shell};
 use banquet_sdk_tools::tool::Base;
 
 use crate::settings::Settings;
@@ -187,17 +186,6 @@ impl Flavour {
         base.root_path
             .truncate(base.root_path.trim_end_matches('/').len());
         Ok(base)
-    }
-
-    /// When a converge is done again: Chef's exit codes for a reboot and for its own upgrade ask
-    /// for it (provisioner/chef_base.rb).
-    pub fn retry(&self, cx: &Context) -> Result<Retry> {
-        let section = cx.section.written();
-        let mut retry: Retry = section.parse()?;
-        if !section.values.contains_key("retry_on_exit_code") {
-            retry.retry_on_exit_code = List(vec![35, 213]);
-        }
-        Ok(retry)
     }
 
     /// Directory that the product is installed in.

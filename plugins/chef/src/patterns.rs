@@ -26,10 +26,8 @@ impl Patterns {
             if let Some((top, _)) = pattern.split_once('/') {
                 if top.contains(['*', '?', '[', '{']) {
                     tops = None;
-                } else {
-                    if let Some(tops) = &mut tops {
-                        tops.push(top.to_owned());
-                    }
+                } else if let Some(tops) = &mut tops {
+                    tops.push(top.to_owned());
                 }
             }
         }

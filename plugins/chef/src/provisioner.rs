@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use banquet_macros::async_trait;
+use banquet_sdk::lenient::List;
 use banquet_sdk::{
     Changes, Connection, Context, Converged, Error, ExitStatus, Finding, PluginInfo, Provisioner,
     Result, Retry, Shell, State,
@@ -68,19 +69,22 @@ impl Provisioner for Chef {
         }
     }
 
+    /// Chef's exit codes for a reboot and for its own upgrade ask for another converge
+    /// (provisioner/chef_base.rb).
     fn retry(&self, cx: &Context) -> Result<Retry> {
-        self.0.retry(cx)
+        let section = cx.section.written();
+        let mut retry: Retry = section.parse()?;
+        if !section.values.contains_key("retry_on_exit_code") {
+            retry.retry_on_exit_code = List(vec![35, 213]);
+        }
+        Ok(retry)
     }
 
     /// The project is often a cookbook itself.
     fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(
-            [
-                vec![cx.root.clone()],
-                Source::of(cx, &Settings::of(cx)?, &self.0)?.neighbours(),
-            ]
-            .concat(),
-        ))
+        let mut inputs = vec![cx.root.clone()];
+        inputs.extend(Source::of(cx, &Settings::of(cx)?, &self.0)?.neighbours());
+        Ok(Some(inputs))
     }
 
     async fn introduce(&self, cx: &Context, state: &mut State) -> Result<()> {

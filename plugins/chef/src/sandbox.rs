@@ -96,26 +96,22 @@ impl Plan<'_> {
         let (cx, settings) = (self.cx, &self.settings);
         let is_apply = self.flavour.kind == Kind::Apply;
         let all = [
-            ("apply", "apply", &settings.apply_path),
-            ("data", "data", &settings.data_path),
-            ("data_bags", "data_bags", &settings.data_bags_path),
-            ("environments", "environments", &settings.environments_path),
-            ("nodes", "nodes", &settings.nodes_path),
-            ("roles", "roles", &settings.roles_path),
-            ("clients", "clients", &settings.clients_path),
-            (
-                SECRET,
-                "encrypted_data_bag_secret_key",
-                &settings.encrypted_data_bag_secret_key_path,
-            ),
+            ("apply", &settings.apply_path),
+            ("data", &settings.data_path),
+            ("data_bags", &settings.data_bags_path),
+            ("environments", &settings.environments_path),
+            ("nodes", &settings.nodes_path),
+            ("roles", &settings.roles_path),
+            ("clients", &settings.clients_path),
+            (SECRET, &settings.encrypted_data_bag_secret_key_path),
         ];
-        for (to, name, configured) in all {
+        for (to, configured) in all {
             if (to == "apply") != is_apply {
                 continue;
             }
-            let is_there: fn(&Path) -> bool = match to {
-                SECRET => Path::is_file,
-                _ => Path::is_dir,
+            let (name, is_there): (_, fn(&Path) -> bool) = match to {
+                SECRET => ("encrypted_data_bag_secret_key", Path::is_file),
+                _ => (to, Path::is_dir),
             };
             for from in data_paths(cx, &configured.0, name, is_there) {
                 if !is_there(&from) {

@@ -138,24 +138,17 @@ pub struct From {
 
 impl Config {
     /// Words for `inspec exec`, and requirements for a profile that brings the others.
-    pub fn profiles(&self, cx: &Context) -> Result<Profiles> {
+    /// With `only_named`, they are only those of `inspec_tests`, without the suite's own tests.
+    pub fn profiles(&self, cx: &Context, only_named: bool) -> Result<Profiles> {
         let mut profiles = Profiles::default();
-        if let Found::Directory {
-            directory, files, ..
-        } = own(cx)?
+        if !only_named
+            && let Found::Directory {
+                directory, files, ..
+            } = own(cx)?
             && !files.is_empty()
         {
             profiles.add_local(&cx.root, &directory);
         }
-        self.add_named_profiles(cx, profiles)
-    }
-
-    /// Adds those of `inspec_tests`.
-    pub(crate) fn add_named_profiles(
-        &self,
-        cx: &Context,
-        mut profiles: Profiles,
-    ) -> Result<Profiles> {
         for (index, tests) in self.inspec_tests.0.iter().enumerate() {
             match tests {
                 Tests::Plain(text) => profiles.add_plain(&cx.root, text, index)?,
@@ -209,14 +202,6 @@ impl Config {
         let mut inputs = self.attributes.clone();
         inputs.extend(self.inputs.clone());
         inputs
-    }
-
-    /// Files of these settings, absolute.
-    pub fn files(&self, root: &Path, files: [&List<String>; 2]) -> Vec<String> {
-        let files = files.into_iter().flat_map(|files| &files.0);
-        files
-            .map(|file| root.join(file).display().to_string())
-            .collect()
     }
 }
 

@@ -20,8 +20,7 @@ use banquet_sdk_tools::tool::{self, Base, Stage, Watch};
 use banquet_sdk_tools::{cases, process, script};
 use serde_json::{Map, Value, json};
 
-pub use config::Config;
-use config::Profiles;
+use config::{Config, Profiles};
 use options::Options;
 use reporters::Reporters;
 
@@ -70,14 +69,6 @@ impl Inspec {
         }
     }
 
-    fn profiles(&self, cx: &Context, config: &Config) -> Result<Profiles> {
-        if self.is_delegate {
-            config.add_named_profiles(cx, Profiles::default())
-        } else {
-            config.profiles(cx)
-        }
-    }
-
     fn program<'a>(&'a self, config: &'a Config) -> &'a str {
         match &config.inspec {
             Some(program) => program,
@@ -120,7 +111,8 @@ impl Verifier for Inspec {
 
     fn check(&self, cx: &Context) -> Result<()> {
         base(cx)?;
-        self.profiles(cx, &cx.config()?).map(|_| ())
+        let config: Config = cx.config()?;
+        config.profiles(cx, self.is_delegate).map(drop)
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
@@ -132,7 +124,7 @@ impl Verifier for Inspec {
         let config: Config = cx.config()?;
         let program = self.program(&config);
         // A program with a path is checked as a path of the settings.
-        if !program.contains('/') && !self.profiles(cx, &config)?.is_empty() {
+        if !program.contains('/') && !config.profiles(cx, self.is_delegate)?.is_empty() {
             tool::needs(program, INSTALL)?;
         }
         Ok(())
@@ -150,7 +142,7 @@ impl Verifier for Inspec {
         state: &mut State,
     ) -> Result<Vec<TestCase>> {
         let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        let profiles = self.profiles(cx, &config)?;
+        let profiles = config.profiles(cx, self.is_delegate)?;
         if profiles.is_empty() {
             cx.note(format!(
                 "no tests in {} and no inspec_tests",

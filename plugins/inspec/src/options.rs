@@ -92,13 +92,15 @@ impl Options {
         config: &Config,
         stage: &Stage,
     ) -> Result<()> {
-        let mut inputs = config.files(&cx.root, [&config.input_files, &config.attrs]);
+        let absolute = |file: &String| cx.root.join(file).display().to_string();
+        let files = config.input_files.0.iter().chain(&config.attrs.0);
+        let mut inputs: Vec<String> = files.map(absolute).collect();
         let values = config.inputs();
         if !values.is_empty() {
             stage.write_secret("inputs.yml", to_yaml(&Value::Object(values)))?;
             inputs.push(stage.path().join("inputs.yml").display().to_string());
         }
-        let waivers = config.files(&cx.root, [&config.waiver_files, &Default::default()]);
+        let waivers = config.waiver_files.0.iter().map(absolute).collect();
         let options = &mut self.cli_options;
         for (key, list) in [
             ("input_file", inputs),

@@ -11,13 +11,14 @@ use std::time::Duration;
 use banquet_sdk::{Context, Result};
 use banquet_sdk_tools::{files, private};
 
-use super::lock::{Access, try_lock, wait_for_lock};
+use super::lock::{Access, try_lock, wait_for};
 
 const DIRECTORY_VARIABLE: &str = "TF_PLUGIN_CACHE_DIR";
 /// Makes the tool link a cached provider even if the module's lock file has no checksum for it.
 const REUSE_VARIABLE: &str = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE";
 /// A provider is in `HOST/NAMESPACE/TYPE/VERSION/PLATFORM`.
 const PROVIDER_DEPTH: usize = 5;
+const WAITING: &str = "waiting for another init to fill the cache of providers";
 
 #[derive(Debug)]
 pub(crate) struct Cache(PathBuf);
@@ -45,20 +46,13 @@ impl Cache {
 
     /// Keep the file open while providers run.
     pub async fn lock_for_use(&self, cx: &Context, limit: Duration) -> Result<File> {
-        let what = "waiting for another init to fill the cache of providers";
-        wait_for_lock(cx, &self.0.join("use.lock"), Access::Shared, limit, what).await
+        let path = self.0.join("use.lock");
+        wait_for(cx, limit, WAITING, || try_lock(&path, Access::Shared)).await
     }
 
     pub async fn lock_for_init(&self, cx: &Context, limit: Duration) -> Result<Writing> {
-        let what = "waiting for another init to fill the cache of providers";
-        let init = wait_for_lock(
-            cx,
-            &self.0.join("init.lock"),
-            Access::Exclusive,
-            limit,
-            what,
-        )
-        .await?;
+        let path = self.0.join("init.lock");
+        let init = wait_for(cx, limit, WAITING, || try_lock(&path, Access::Exclusive)).await?;
         let (own, marker) = (self.0.join("providers"), self.0.join("incomplete"));
         remove_incomplete(&own, &marker)?;
         private::write(&marker, b"")?;

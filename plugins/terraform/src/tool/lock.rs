@@ -34,17 +34,6 @@ pub(crate) fn try_lock(path: &Path, access: Access) -> Result<Option<File>> {
     }
 }
 
-/// Waits for the lock. `what` describes the wait: "waiting for …".
-pub(crate) async fn wait_for_lock(
-    cx: &Context,
-    path: &Path,
-    access: Access,
-    limit: Duration,
-    what: &str,
-) -> Result<File> {
-    wait_for(cx, limit, what, || try_lock(path, access)).await
-}
-
 /// Waits until `probe` has a value, and shows `what` if that takes long.
 pub(crate) async fn wait_for<T>(
     cx: &Context,

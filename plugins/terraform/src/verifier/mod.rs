@@ -135,17 +135,11 @@ impl Verifier for TerraformVerifier {
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
-        let old = Error::config(
-            "/groups",
-            "`groups` is from kitchen-terraform 3, and tests nothing",
-        )
-        .hint("Replace it with `systems`.");
-        cx.section
-            .values
-            .get("groups")
-            .map(|_| old)
-            .into_iter()
-            .collect()
+        if !cx.section.values.contains_key("groups") {
+            return Vec::new();
+        }
+        let message = "`groups` is from kitchen-terraform 3, and tests nothing";
+        vec![Error::config("/groups", message).hint("Replace it with `systems`.")]
     }
 
     fn check_workstation(&self, cx: &Context) -> Result<()> {

@@ -138,20 +138,16 @@ impl System {
     /// The hosts to test. A system that names none has one run without a host.
     pub fn list_hosts(&self, applied: &Applied) -> Result<Vec<Option<String>>> {
         let mut hosts = self.hosts.0.clone();
-        let Some(name) = &self.hosts_output else {
-            return Ok(if hosts.is_empty() {
-                vec![None]
-            } else {
-                hosts.into_iter().map(Some).collect()
-            });
-        };
-        hosts.extend(applied.hosts("hosts_output", name)?);
-        if hosts.is_empty() {
-            return Err(Error::action(format!(
-                "the output `{name}` has no host to test"
-            )));
+        if let Some(name) = &self.hosts_output {
+            hosts.extend(applied.hosts("hosts_output", name)?);
         }
-        Ok(hosts.into_iter().map(Some).collect())
+        match &self.hosts_output {
+            _ if !hosts.is_empty() => Ok(hosts.into_iter().map(Some).collect()),
+            Some(name) => Err(Error::action(format!(
+                "the output `{name}` has no host to test"
+            ))),
+            None => Ok(vec![None]),
+        }
     }
 
     /// The settings of the verifier `inspec` that are the same for all hosts.
