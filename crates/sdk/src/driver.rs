@@ -10,7 +10,7 @@ use crate::error::Finding;
 use crate::main_process::MainProcess;
 use crate::monitor::Monitoring;
 use crate::network::PlainNetwork;
-use crate::power_control::{PowerControl, Shutdown, Switch};
+use crate::power_control::{Power, PowerControl, Shutdown, Switch};
 use crate::{
     Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Modules, Network,
     Peers, PluginInfo, Result, Routes, Services, SnapshotControl, Snapshots, State, Status,
@@ -35,36 +35,6 @@ pub struct Capabilities {
     pub borrows_machines: bool,
     /// A machine can come back at another address after it was off.
     pub may_change_address: bool,
-}
-
-/// A change of the power of a machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Power {
-    /// The machine shuts down in order, and keeps its disk.
-    Stop,
-    /// A machine that is off starts.
-    Start,
-    /// The machine loses its power, without a shutdown.
-    Kill,
-    /// The machine shuts down and starts again.
-    Reboot,
-    /// All processes of the machine stop where they are.
-    Pause,
-    /// The processes of a paused machine go on.
-    Resume,
-}
-
-impl Power {
-    /// All power actions.
-    pub const ALL: [Self; 6] = [
-        Self::Stop,
-        Self::Start,
-        Self::Kill,
-        Self::Reboot,
-        Self::Pause,
-        Self::Resume,
-    ];
 }
 
 /// A fault that the kitchen sets inside a running machine, and that its settings may rule out.

@@ -2,7 +2,40 @@
 
 use std::time::Duration;
 
-use crate::{Context, Power, Result, State, async_trait};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{Context, Result, State, async_trait};
+
+/// A change of the power of a machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Power {
+    /// The machine shuts down in order, and keeps its disk.
+    Stop,
+    /// A machine that is off starts.
+    Start,
+    /// The machine loses its power, without a shutdown.
+    Kill,
+    /// The machine shuts down and starts again.
+    Reboot,
+    /// All processes of the machine stop where they are.
+    Pause,
+    /// The processes of a paused machine go on.
+    Resume,
+}
+
+impl Power {
+    /// All power actions.
+    pub const ALL: [Self; 6] = [
+        Self::Stop,
+        Self::Start,
+        Self::Kill,
+        Self::Reboot,
+        Self::Pause,
+        Self::Resume,
+    ];
+}
 
 /// A request to change the power of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
