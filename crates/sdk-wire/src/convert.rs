@@ -1,14 +1,12 @@
 //! Types of the contract as messages, and back.
 
-#[cfg(test)]
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::names::{Claim, NotAName};
 use banquet_sdk::{
     CaseStatus, Changes, Context, Converged, Delay, Error, Finding, Identity, Links, Orphan,
-    Output, Peer, Peers, Platform, Plugins, Section, SkipReason, TestCase, Transport,
+    Output, Peers, Plugins, Section, SkipReason, TestCase, Transport,
 };
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
@@ -32,20 +30,17 @@ impl From<&Context> for wire::Context {
             ("provisioner", &cx.plugins.provisioner),
             ("verifier", &cx.plugins.verifier),
         ];
-        let targets = cx.targets.iter();
         Self {
             identity: (&cx.identity).into(),
             settings: cx.section.values.clone(),
             plugins: plugins
                 .map(|(kind, name)| (kind.to_owned(), name.clone()))
                 .into(),
-            platform: copy_fields!(cx.platform => wire::Platform { os, shell }),
-            peers: peers(&cx.peers),
+            platform: cx.platform.clone(),
+            peers: cx.peers.0.clone(),
             environment: banquet_sdk_tools::no_proxy::for_workstation(&cx.environment),
             local_prefix: cx.local_prefix.clone(),
-            targets: targets
-                .map(|(suite, it)| (suite.clone(), it.clone()))
-                .collect(),
+            targets: (*cx.targets).clone(),
             root: cx.root.clone(),
             kitchen_dir: cx.kitchen_dir.clone(),
             work_dir: cx.work_dir(),
@@ -92,7 +87,6 @@ impl wire::Context {
         };
         let mut plugins = self.plugins;
         let mut plugin = |kind: &str| plugins.remove(kind).unwrap_or_default();
-        let targets = self.targets.into_iter();
         Context {
             // The kitchen's own word, not that of labels.
             identity: copy_fields!(self.identity => Identity {
@@ -104,11 +98,11 @@ impl wire::Context {
                 provisioner: plugin("provisioner"),
                 verifier: plugin("verifier"),
             },
-            platform: copy_fields!(self.platform => Platform { os, shell }),
+            platform: self.platform,
             section: section(self.settings),
             after_crash: self.after_crash,
             provisioner: section(self.provisioner_settings),
-            peers: Arc::new(members(self.peers)),
+            peers: Arc::new(Peers(self.peers)),
             root: self.root,
             kitchen_dir: self.kitchen_dir,
             test_dir: self.test_dir,
@@ -117,7 +111,7 @@ impl wire::Context {
             environment: self.environment.into(),
             local_prefix: self.local_prefix,
             transport: transport.map(|transport| (transport, section(self.transport_settings))),
-            targets: Arc::new(targets.collect()),
+            targets: Arc::new(self.targets),
             debug: self.debug,
             secrets: Arc::new(Secrets::of(secrets)),
             output,
@@ -139,26 +133,6 @@ impl From<wire::Identity> for Claim {
     fn from(it: wire::Identity) -> Self {
         copy_fields!(it => Self { project, cluster, instance, suite, platform, run })
     }
-}
-
-/// Members as a message has them.
-pub(crate) fn peers(peers: &Peers) -> Vec<wire::Peer> {
-    let peer = |it: &Peer| {
-        copy_fields!(it => wire::Peer {
-            suite, instance, platform, driver, address, hostname, roles
-        })
-    };
-    peers.0.iter().map(peer).collect()
-}
-
-/// Members as a plugin gets them.
-pub(crate) fn members(peers: Vec<wire::Peer>) -> Peers {
-    let peer = |it: wire::Peer| {
-        copy_fields!(it => Peer {
-            suite, instance, platform, driver, address, hostname, roles
-        })
-    };
-    Peers(peers.into_iter().map(peer).collect())
 }
 
 impl From<&Links> for wire::Links {
@@ -326,6 +300,7 @@ fn read_skip_reason(message: &str) -> Option<SkipReason> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
     use std::path::Path;
 
     use banquet_sdk::{ContainerTarget, Target};

@@ -6,7 +6,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -29,8 +31,8 @@ pub struct Plugins {
     pub verifier: String,
 }
 
-/// What kind of system a platform is (platform.rb).
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// What kind of system an instance is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Platform {
     /// `unix` or `windows`.
     pub os: String,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -9,21 +10,22 @@ use serde_json::{Map, Value, json};
 /// with one of 128 KiB.
 pub(crate) const LONGEST_VARIABLE: usize = 100 * 1024;
 
-/// One member of a cluster. All of it is known after creation; during `gossip` the address is
-/// known only where the driver chose it beforehand.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// A member of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Peer {
-    /// Name of the suite (`web1`).
+    /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the instance (`web1-centos-7`).
+    /// The suite and the platform in one name (`web1-centos-7`).
     pub instance: String,
-    /// Name of the platform (`centos-7`).
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// The driver that created the member (`docker`).
     pub driver: String,
-    /// Address under which the other members reach it.
+    /// Address under which the others reach it, where known.
+    #[serde(default)]
     pub address: Option<String>,
-    /// Host name, as the member itself reports or was given.
+    /// Host name, where known.
+    #[serde(default)]
     pub hostname: Option<String>,
     /// Roles of the suite.
     #[serde(default)]
@@ -53,7 +55,8 @@ impl Peer {
     }
 }
 
-/// The living members of a cluster, by suite, in the order of the configuration.
+/// The living members of a cluster, by suite, in the order of the configuration. During `gossip`, an
+/// address is known only if the driver chose it beforehand.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Peers(pub Vec<Peer>);

@@ -2,7 +2,6 @@
 
 use banquet_sdk::{Context, Peers, State};
 
-use crate::convert;
 use crate::message::{Plain, WithConnection, WithPeers, WithState};
 
 /// Name of the connection that a call comes with.
@@ -24,7 +23,7 @@ pub(super) fn with_state(cx: &Context, state: &State) -> WithState {
 pub(super) fn with_peers(cx: &Context, peers: &Peers, state: &State) -> WithPeers {
     WithPeers {
         context: Box::new(cx.into()),
-        peers: convert::peers(peers),
+        peers: peers.0.clone(),
         state: state.values().clone(),
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-pub use banquet_sdk::Target;
+use banquet_sdk::{Peer, Platform, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -75,35 +75,4 @@ pub struct Context {
     pub debug: bool,
     /// Milliseconds until the kitchen cancels the request; null: no limit.
     pub deadline_ms: Option<u64>,
-}
-
-/// What kind of system an instance is.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Platform {
-    /// `unix` or `windows`.
-    pub os: String,
-    /// `bourne` or `powershell`.
-    pub shell: String,
-}
-
-/// A member of a cluster.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Peer {
-    /// The suite of the instance (`web1`).
-    pub suite: String,
-    /// The suite and the platform in one name (`web1-centos-7`).
-    pub instance: String,
-    /// The platform of the instance (`centos-7`).
-    pub platform: String,
-    /// The driver that created the member (`docker`).
-    pub driver: String,
-    /// Address under which the others reach it, where known.
-    #[serde(default)]
-    pub address: Option<String>,
-    /// Host name, where known.
-    #[serde(default)]
-    pub hostname: Option<String>,
-    /// Roles of the suite.
-    #[serde(default)]
-    pub roles: Vec<String>,
 }

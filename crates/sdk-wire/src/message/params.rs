@@ -5,12 +5,12 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 pub use banquet_sdk::LinkFault;
-use banquet_sdk::{InsideFault, Power, Stream};
+use banquet_sdk::{InsideFault, Peer, Power, Stream};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::context::{Context, Peer};
+use super::context::Context;
 
 /// A call that concerns no machine.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use banquet_sdk::CaseStatus;
 pub use banquet_sdk::Finding;
 pub use banquet_sdk::Status;
+use banquet_sdk::{CaseStatus, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::context::{Context, Identity, Target};
+use super::context::{Context, Identity};
 
 /// Answer of calls that may change the state.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

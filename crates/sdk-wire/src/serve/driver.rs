@@ -2,7 +2,7 @@
 
 use banquet_sdk::names::NotAName;
 use banquet_sdk::power_control::Switch;
-use banquet_sdk::{Context, Driver, Error, Feature, PluginInfo};
+use banquet_sdk::{Context, Driver, Error, Feature, Peers, PluginInfo};
 use banquet_sdk_tools::links;
 use banquet_sdk_tools::settings::check;
 
@@ -34,7 +34,7 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
     match request {
         Request::Gossip(it) => {
             let (cx, mut state) = (course.cx(*it.context), course.state(it.state));
-            let peers = convert::members(it.peers);
+            let peers = Peers(it.peers);
             let work = driver.gossip(&cx, &peers, &mut state);
             done(course.until_cancelled(work).await, &state)
         }
@@ -45,7 +45,7 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
         }
         Request::LateGossip(it) => {
             let (cx, mut state) = (course.cx(*it.context), course.state(it.state));
-            let peers = convert::members(it.peers);
+            let peers = Peers(it.peers);
             let work = driver.late_gossip(&cx, &peers, &mut state);
             done(course.until_cancelled(work).await, &state)
         }
