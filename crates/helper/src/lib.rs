@@ -4,16 +4,11 @@
 //! The kitchen drives it with [`frame::Frame`]s on its standard input, and it exits when that input
 //! ends. `src/main.rs` and `src/program/` are the program. This library is the kitchen's view of it.
 
-#![warn(missing_docs)]
-
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod copier;
-#[doc(hidden)]
 pub mod copy_protocol;
 pub mod frame;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod holder;
 pub mod netlink;
 #[cfg(target_os = "linux")]
@@ -22,8 +17,8 @@ pub mod response;
 #[cfg(target_os = "linux")]
 mod system;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod tap;
+pub mod tap_protocol;
 pub mod tcp_table;
 
 /// The program for the processor of this build. Empty if the build could not make it.

@@ -21,6 +21,9 @@ mod system;
 #[cfg(target_os = "linux")]
 mod tap;
 #[cfg(target_os = "linux")]
+#[allow(dead_code, reason = "it also has the kitchen's side")]
+mod tap_protocol;
+#[cfg(target_os = "linux")]
 mod tcp_table;
 
 fn main() -> std::io::Result<()> {

@@ -5,12 +5,12 @@
 use std::collections::HashMap;
 use std::mem::take;
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use super::protocol::{Command, Decision, Message, Mode, Report};
 use super::segment::{ACK, FIN, RST, Reset, SYN, Segment};
 use super::shape::Shape;
 use crate::holder::queue::Packet;
+use crate::tap_protocol::{Command, Decision, Message, Mode, Report};
 
 /// Bytes after such a pause begin a new message, as when a broker delivers one job after another.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -336,11 +336,15 @@ impl Connection {
             return None;
         }
         self.turn = Some(Turn { is_reply, has_id });
+        let shape = Shape::of(payload);
+        let since_1970 = UNIX_EPOCH.elapsed().unwrap_or_default();
         Some(Message {
+            at: since_1970.as_micros() as u64,
             connection: self.number,
             client: ends.remote.ip(),
             length: segment.payload_length,
-            shape: Shape::of(payload),
+            shape: shape.hash,
+            verb: shape.verb.into(),
             is_reply,
             has_id,
             is_continuation: continued.is_some(),

@@ -1,14 +1,13 @@
 //! The tap: reports the messages of a member's TCP servers, and breaks a connection at one of them.
 //!
 //! All TCP packets of the member pass a queue (NFQUEUE). `segment` reads their headers, `connections` groups them
-//! into messages and decides their fate, and `shape` describes a message without its payload. `protocol` has the lines
-//! that the tap exchanges with the kitchen. When its input ends, it releases its packets and deletes its rules.
+//! into messages and decides their fate, and `shape` describes a message without its payload. `tap_protocol` has the
+//! lines that the tap exchanges with the kitchen. When its input ends, it releases its packets and deletes its rules.
 //!
 //! Docker runs it in a helper container, and the sandbox in a helper process.
 
 mod connections;
 mod kernel;
-mod protocol;
 mod segment;
 mod shape;
 #[cfg(test)]
@@ -22,9 +21,9 @@ use std::time::{Duration, Instant};
 
 use crate::holder::injector::Injector;
 use crate::holder::queue::{Packet, Queue, Verdict};
+use crate::tap_protocol::{Command, Report, Setup};
 use connections::{Connections, Effect};
 use kernel::{Rules, is_listening};
-use protocol::{Command, Report, Setup};
 
 /// The number of packets that may be read and not yet handled.
 const BACKLOG: usize = 1024;

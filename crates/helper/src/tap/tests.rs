@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use super::connections::{Connections, Effect};
-use super::protocol::{Command, Report};
 use super::segment::{ACK, Reset};
 use crate::holder::queue::Packet;
+use crate::tap_protocol::{Command, Report};
 
 const SERVER_PORT: u16 = 5432;
 const FLAGS_OFFSET: usize = 53;

@@ -3,7 +3,6 @@
 //! A driver starts the program in `tap` of banquet-helper. The step `sweep` and the interruption of Compose jobs then
 //! drive it through [`Taps`]. A tap ends with its stream, and takes its rules along, so none is stored in a state.
 
-mod protocol;
 mod rules;
 
 use std::collections::BTreeMap;
@@ -11,16 +10,27 @@ use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 
+use banquet_helper::tap_protocol::{self as wire, Command};
+pub use banquet_helper::tap_protocol::{Decision, Message, Mode};
 use banquet_sdk::{Error, PortStream, Result};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::time::timeout;
 
 use super::holders::table::MODULES_HINT;
 use crate::tasks::join_all;
-pub use protocol::{Decision, Message, Mode, Report};
 
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
-const READY: &str = "ready";
+
+#[derive(Debug)]
+pub enum Report {
+    Message(Message),
+    /// A held reply has passed.
+    Released {
+        has_client_given_up: bool,
+    },
+    /// The tap has ended, usually with its member.
+    Ended,
+}
 
 pub struct Tap(Lines<BufReader<Box<dyn PortStream>>>);
 
@@ -43,13 +53,14 @@ impl Tap {
         let calling = async {
             self.send(command).await?;
             while let Some(line) = self.0.next_line().await? {
-                if line == READY {
-                    return Ok(());
-                }
-                if let Some(reason) = line.strip_prefix("failed ") {
-                    let message =
-                        format!("the kernel does not let the kitchen see packets: {reason}");
-                    return Err(Error::unsupported(message).hint(MODULES_HINT));
+                match wire::Report::parse(&line) {
+                    Some(wire::Report::Ready) => return Ok(()),
+                    Some(wire::Report::Failed(reason)) => {
+                        let message =
+                            format!("the kernel does not let the kitchen see packets: {reason}");
+                        return Err(Error::unsupported(message).hint(MODULES_HINT));
+                    }
+                    _ => {}
                 }
             }
             Err(Error::machine("the tap has ended"))
@@ -80,7 +91,7 @@ impl Taps {
     pub async fn begin(&mut self, id: &str, mode_of: impl Fn(&str) -> Mode) {
         let mut calls = Vec::new();
         for (member, tap) in &mut self.0 {
-            let command = mode_of(member).encode(id);
+            let command = Command::Begin(mode_of(member), id.into()).encode();
             calls.push(async move { tap.call(&command).await.is_ok() });
         }
         let mut answers = join_all(calls).await.into_iter();
@@ -98,11 +109,19 @@ impl Taps {
             Poll::Pending
         });
         let (member, line) = polling.await;
-        let report = line.and_then(|line| Report::parse(&line));
-        if report.is_none() {
-            self.remove(&member);
-        }
-        (member, report.unwrap_or(Report::Ended))
+        let report = match line.and_then(|line| wire::Report::parse(&line)) {
+            Some(wire::Report::Message(message)) => Report::Message(message),
+            Some(wire::Report::Released {
+                has_client_given_up,
+            }) => Report::Released {
+                has_client_given_up,
+            },
+            _ => {
+                self.remove(&member);
+                Report::Ended
+            }
+        };
+        (member, report)
     }
 
     /// Returns false if the tap of `member` has ended.
@@ -110,7 +129,7 @@ impl Taps {
         let Some(tap) = self.0.get_mut(member) else {
             return false;
         };
-        let command = decision.encode(message.connection);
+        let command = Command::Decide(message.connection, decision).encode();
         matches!(timeout(ANSWER_LIMIT, tap.send(&command)).await, Ok(Ok(())))
     }
 

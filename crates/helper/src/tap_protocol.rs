@@ -1,10 +1,8 @@
-//! The lines between the kitchen and a tap. `links::tap` of banquet-sdk-tools is the other side.
+//! The lines between the kitchen and a tap. `tap` is one side, and `links::tap` of banquet-sdk-tools the other.
 
 use std::io::{self, Write};
 use std::net::IpAddr;
-use std::time::{Duration, SystemTime};
-
-use super::shape::Shape;
+use std::time::Duration;
 
 /// The first line: the number of the queue, and netlink messages in hexadecimal.
 pub struct Setup {
@@ -39,14 +37,14 @@ pub enum Mode {
     Ask,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub enum Decision {
     Pass,
     /// Both sides get a reset in place of the message.
     Cut,
-    /// The message passes when the client acts again, or after this time.
+    /// The reply passes when the client gives up, or after this time.
     Hold(Duration),
-    /// From now on, the member looks dead to all its peers.
+    /// The message is lost, and the server looks dead to all its peers until the tap ends.
     Sever,
 }
 
@@ -58,6 +56,20 @@ pub enum Command {
 }
 
 impl Command {
+    pub fn encode(&self) -> String {
+        match self {
+            Self::Begin(Mode::Rest, id) => format!("rest {id}"),
+            Self::Begin(Mode::Watch, id) => format!("watch {id}"),
+            Self::Begin(Mode::Ask, id) => format!("ask {id}"),
+            Self::Decide(connection, Decision::Pass) => format!("pass {connection}"),
+            Self::Decide(connection, Decision::Cut) => format!("cut {connection}"),
+            Self::Decide(connection, Decision::Sever) => format!("sever {connection}"),
+            Self::Decide(connection, Decision::Hold(limit)) => {
+                format!("hold {connection} {}", limit.as_millis())
+            }
+        }
+    }
+
     /// Any other line ends the tap.
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split(' ').collect();
@@ -75,16 +87,24 @@ impl Command {
     }
 }
 
+/// A run of new bytes in one direction of a TCP connection, without these bytes.
+#[derive(Clone, Debug)]
 pub struct Message {
+    /// Microseconds since 1970, on the clock of the server's kernel.
+    pub at: u64,
+    /// Unique for its tap.
     pub connection: u64,
     pub client: IpAddr,
     /// That of its first packet.
     pub length: usize,
-    pub shape: Shape,
+    /// A hash of its first words. They can be a password, so it must not be stored.
+    pub shape: u64,
     pub is_reply: bool,
     pub has_id: bool,
     /// Whether it is the part of the message before in which the id appears.
     pub is_continuation: bool,
+    /// Empty unless its first word is a well-known one.
+    pub verb: String,
 }
 
 pub enum Report {
@@ -98,6 +118,18 @@ pub enum Report {
 }
 
 impl Report {
+    pub fn parse(line: &str) -> Option<Self> {
+        match line.split_once(' ') {
+            None if line == "ready" => Some(Self::Ready),
+            Some(("message", words)) => Message::parse(words).map(Self::Message),
+            Some(("released", flag)) => Some(Self::Released {
+                has_client_given_up: flag.parse().ok()?,
+            }),
+            Some(("failed", reason)) => Some(Self::Failed(reason.into())),
+            _ => None,
+        }
+    }
+
     pub fn send(&self, output: &mut dyn Write) -> io::Result<()> {
         let line = match self {
             Self::Ready => "ready\n".into(),
@@ -113,22 +145,35 @@ impl Report {
 }
 
 impl Message {
+    fn parse(text: &str) -> Option<Self> {
+        let mut words = text.split(' ');
+        Some(Self {
+            at: words.next()?.parse().ok()?,
+            connection: words.next()?.parse().ok()?,
+            client: words.next()?.parse().ok()?,
+            length: words.next()?.parse().ok()?,
+            shape: words.next()?.parse().ok()?,
+            is_reply: words.next()?.parse().ok()?,
+            has_id: words.next()?.parse().ok()?,
+            is_continuation: words.next()?.parse().ok()?,
+            verb: words.next()?.into(),
+        })
+    }
+
     fn encode(&self) -> String {
         let Self {
+            at,
             connection,
             client,
             length,
-            shape: Shape { hash, verb },
+            shape,
             is_reply,
             has_id,
             is_continuation,
+            verb,
         } = self;
-        let at = SystemTime::UNIX_EPOCH
-            .elapsed()
-            .unwrap_or_default()
-            .as_micros();
         format!(
-            "message {at} {connection} {client} {length} {hash} {is_reply} {has_id} {is_continuation} {verb}\n"
+            "message {at} {connection} {client} {length} {shape} {is_reply} {has_id} {is_continuation} {verb}\n"
         )
     }
 }
