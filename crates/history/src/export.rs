@@ -15,7 +15,6 @@ type Value = Edn<'static>;
 
 /// A notation of Jepsen's histories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ExportFormat {
     /// One map in each line, like `history.edn`.
     Edn,

@@ -8,7 +8,6 @@ use crate::transactions::{self, Isolation};
 
 /// A consistency model that a history must satisfy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Model {
     /// Each key by itself.
     Keys(Check),

@@ -34,7 +34,6 @@ pub struct Reader {
 
 /// A line of a history, or other output.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Entry<'a> {
     pub text: String,
     /// For a line of the history, the result of [`History::add`]. `None` for other output.

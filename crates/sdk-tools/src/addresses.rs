@@ -35,7 +35,6 @@ foreach ($interface in [Net.NetworkInformation.NetworkInterface]::GetAllNetworkI
 
 /// A machine's answer to the question for its addresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Listing {
     /// All addresses of its interfaces, including loopback.
     pub addresses: Vec<IpAddr>,

@@ -41,7 +41,6 @@ pub(crate) fn is_plain(line: &str) -> bool {
 ///
 /// Each line of output is tested several times. The release profile does not vectorise loops, so this
 /// function takes eight bytes at a time.
-#[doc(hidden)]
 pub fn is_printable_ascii(text: &str) -> bool {
     const ONES: u64 = u64::from_ne_bytes([1; 8]);
     const SPACES: u64 = u64::from_ne_bytes([b' '; 8]);

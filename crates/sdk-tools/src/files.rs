@@ -43,7 +43,6 @@ pub fn state_home() -> Option<PathBuf> {
 }
 
 /// The user's directory for caches: `$XDG_CACHE_HOME` or `~/.cache`.
-#[doc(hidden)]
 pub fn cache_home() -> Option<PathBuf> {
     let configured = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let configured = configured.filter(|path| path.is_absolute());

@@ -67,7 +67,6 @@ impl<'a> Bench<'a> {
     }
 
     /// Replaces all of [`Bench::suites`] by `paths`, and sends the `uploads`.
-    #[doc(hidden)]
     pub async fn send_all(&self, paths: &[PathBuf]) -> Result<()> {
         self.upload(&self.suites(), &[], paths).await
     }

@@ -4,7 +4,6 @@ use std::fs;
 
 /// Some fields of `/proc/PID/stat`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stat {
     /// One letter: R, S, D, T (stopped), Z, …
     pub state: char,

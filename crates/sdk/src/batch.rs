@@ -3,7 +3,6 @@
 use crate::{Context, Exec, ExitStatus, Output, PortStream, Result, Shell, async_trait};
 
 /// The members of one step that use the same plugin, such as those of `converge db1 db2`.
-#[non_exhaustive]
 pub struct Batch<'a> {
     /// One context for each member, in the order of the step. It is never empty.
     pub members: &'a [Context],

@@ -10,7 +10,6 @@ pub const CONSOLE_PREFIX: &str = "console | ";
 /// The requests that a faulty disk answers with an I/O error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum DiskErrors {
     /// Writes fail, and reads succeed.
     Writes,

@@ -31,7 +31,6 @@ pub struct Interfaces {
 
 /// A fault of the packets between a machine and one peer, in one direction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PeerRule {
     /// What happens to the packets.
     pub effect: Effect,
@@ -63,7 +62,6 @@ impl PeerRule {
 /// What a [`PeerRule`] does to a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Effect {
     /// No frame passes, not even ARP or neighbour discovery.
     Cut,

@@ -8,7 +8,6 @@ use crate::{Context, Result, State, async_trait};
 
 /// What the end of a process means for its machine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Role {
     /// Process 1, if it is the service itself.
     First,
@@ -39,7 +38,6 @@ pub struct Process {
 
 /// Whether the main process runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Phase {
     /// It runs or is paused.
     #[default]

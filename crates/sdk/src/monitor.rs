@@ -17,7 +17,6 @@ pub trait Monitoring: Send + Sync {
 
 /// How much time a monitor may spend on getting access to the machine's network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Effort {
     /// A few milliseconds. The measurements only explain failures.
     Low,
@@ -48,7 +47,6 @@ pub trait Monitor: Send {
 
 /// A machine at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Reading {
     /// Whether it exists and runs.
     pub status: Status,
@@ -91,7 +89,6 @@ impl Reading {
 /// Why a machine or its main process has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Ending {
     /// The main process has ended by itself, with this exit code.
     Exit(i64),
@@ -105,7 +102,6 @@ pub enum Ending {
 
 /// The sockets on which the programs of a machine accept connections.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Listeners {
     /// TCP sockets, without those of the driver and its engine.
     pub tcp: Vec<SocketAddr>,
@@ -131,7 +127,6 @@ pub struct Traffic {
 
 /// The other side of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Endpoint {
     /// An address, also one of the machine itself.
     Address(IpAddr),
@@ -142,7 +137,6 @@ pub enum Endpoint {
 
 /// Both directions between a machine and one other side.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PeerCounts {
     /// From the machine.
     pub sent: PacketCounts,
@@ -179,7 +173,6 @@ pub struct Flow {
 /// A protocol with ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Protocol {
     /// TCP.
     Tcp,
@@ -189,7 +182,6 @@ pub enum Protocol {
 
 /// The counters of a [`Flow`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FlowCounts {
     /// The client's SYN packets or datagrams.
     pub attempts: u64,

@@ -5,7 +5,6 @@ use crate::lenient::as_bool;
 /// Where a provisioner, a verifier or a transport runs the user's code. The kitchen forwards the ports
 /// of members to code on the workstation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Placement {
     /// On the member.
     #[default]

@@ -29,7 +29,6 @@ pub const IMAGE_PORTS: &str = "image_ports";
 
 /// Who leads a host port to the copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Publisher {
     /// The host port does not lead to the copy.
     #[default]

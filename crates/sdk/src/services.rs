@@ -25,7 +25,6 @@ pub const SERVICE_OUTPUT_NOTE: &str = "output of the service:";
 
 /// The condition of a service. Each text continues the sentence "the service …".
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Health {
     /// It runs, and passes its health check if it has one.
     Ready,

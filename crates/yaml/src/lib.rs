@@ -4,8 +4,6 @@
 //! `from_str` does both, and types the scalars by a `Dialect`. The core reads the events of
 //! `kitchen.yml` itself, because its tree has positions and warnings.
 
-#![doc(hidden)]
-
 pub mod characters;
 mod deserializer;
 mod dialect;

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// The isolation level that a database promises for concurrent transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Isolation {
     ReadUncommitted,
     ReadCommitted,

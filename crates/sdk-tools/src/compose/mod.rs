@@ -25,7 +25,6 @@ pub use ports::Port;
 pub use program::Program;
 pub use project::Project;
 pub use release::ProjectRelease;
-#[doc(hidden)]
 pub use storage::{Storage, is_plain_volume};
 
 /// The name of the key in `kitchen.yml`, of the driver and of the provisioner.

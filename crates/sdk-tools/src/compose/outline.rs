@@ -25,7 +25,6 @@ const MOST_REPLICAS: u64 = 1000;
 
 /// The services of a project.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Outline {
     /// The services of the active profiles.
     pub services: Vec<Service>,
@@ -54,7 +53,6 @@ pub enum Lifetime {
 
 /// One service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Service {
     /// Its name in the Compose file.
     pub name: String,
@@ -88,23 +86,18 @@ pub struct Service {
     /// The first service with the same image and command, apart from numbers and its own name.
     #[serde(default)]
     pub same_program_as: String,
-    #[doc(hidden)]
     #[serde(default)]
     pub writable_storage: Vec<Storage>,
     /// Whether it can write to a volume or to a directory of the host.
-    #[doc(hidden)]
     #[serde(default)]
     pub has_writable_mount: bool,
     /// Whether it can write to a named volume that `volumes: memory` would make small.
-    #[doc(hidden)]
     #[serde(default)]
     pub has_plain_volume: bool,
     /// The paths below which it may have another file system than the disk of the engine.
-    #[doc(hidden)]
     #[serde(default)]
     pub other_file_systems: Vec<String>,
     /// The paths of the named volumes that `volumes: memory` would make small.
-    #[doc(hidden)]
     #[serde(default)]
     pub plain_volume_paths: Vec<String>,
     /// The paths of the host that give it the engine's socket.
@@ -117,7 +110,6 @@ pub struct Service {
     #[serde(default)]
     pub dependencies: Vec<Dependency>,
     /// Its image, if the project does not build it and its tag names no version, like `latest`.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unversioned_image: Option<String>,
 }

@@ -11,7 +11,6 @@ use crate::text::unquoted;
 
 /// One port of a service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Port {
     /// The port in the container.
     pub target: u16,

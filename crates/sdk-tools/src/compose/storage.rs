@@ -10,7 +10,6 @@ use super::model::{find_service_of_container, items};
 /// The source of a mount. `key` is the name of a volume in the Compose file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[doc(hidden)]
 pub enum Storage {
     Bind(PathBuf),
     /// A volume whose `driver_opts` name a directory of the engine's host.

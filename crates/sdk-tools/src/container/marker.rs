@@ -16,6 +16,7 @@ pub struct UntilMarker {
 }
 
 impl UntilMarker {
+    /// Looks for the marker with this token.
     pub fn new(token: &str) -> Self {
         Self {
             marker: [&[FIRST], token.as_bytes()].concat(),

@@ -1,16 +1,13 @@
 //! What the plugins for containers share. Their shell code is plain: an image may have only busybox.
 
 pub mod archive;
-#[doc(hidden)]
 pub mod marker;
 
 /// The name of the process that collects the orphans of a command, if process 1 is not an init.
-#[doc(hidden)]
 pub const REAPER: &str = "kitchen-reaper";
 
 /// Shell functions that end processes without leaving orphans. Commands need them if they have the
 /// variable `BANQUET_NO_REAPER`, which means that neither an init nor the [`REAPER`] is above them.
-#[doc(hidden)]
 pub const PROCESS_TREE: &str = include_str!("process_tree.sh");
 
 /// Shell code for a person's terminal: bash where there is one.

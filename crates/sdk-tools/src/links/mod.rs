@@ -10,20 +10,15 @@
 #[cfg(all(test, target_os = "linux"))]
 mod effect_tests;
 mod hints;
-#[doc(hidden)]
 pub mod holders;
 mod iptables;
-// Shared by the built-in drivers, and not meant for other plugins.
-#[doc(hidden)]
 pub mod kernel;
 mod limits;
 mod nft;
-// Shared by the built-in drivers, and not meant for other plugins.
-#[doc(hidden)]
+#[allow(missing_docs)]
 pub mod rules;
 mod script;
-// Shared by the core and the built-in drivers, and not meant for other plugins.
-#[doc(hidden)]
+#[allow(missing_docs)]
 pub mod tap;
 
 use std::net::IpAddr;
@@ -38,7 +33,6 @@ use crate::powershell;
 use crate::process::{self, Collect};
 pub use limits::{SharedLimit, share_limits, shared_limits};
 use rules::{Action, Direction, Remote, Rule, Traffic, derive_rules};
-#[doc(hidden)]
 pub use script::DRAIN_LIMIT;
 use script::render_script;
 pub use script::script;

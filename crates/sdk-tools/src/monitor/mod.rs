@@ -17,5 +17,4 @@ mod table;
 pub use local::{LocalStack, Sockets, open_sockets, open_sockets_of};
 pub use probe::Probe;
 pub use stack::Stack;
-#[doc(hidden)]
 pub use table::FIRST_EPHEMERAL_PORT;

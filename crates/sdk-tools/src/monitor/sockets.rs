@@ -29,10 +29,10 @@ const SYSTEM_SOCKETS: [&str; 9] = [
 pub async fn list_listeners(stack: &dyn Stack) -> io::Result<Listeners> {
     let (tcp, unix) = tokio::join!(list_tcp(stack, &[LISTEN]), stack.read_proc("net/unix"));
     let addresses: BTreeSet<_> = tcp?.iter().map(|socket| socket.local).collect();
-    let mut listeners = Listeners::default();
-    listeners.tcp.extend(addresses);
-    listeners.has_unix_socket = unix?.lines().any(is_unix_service);
-    Ok(listeners)
+    Ok(Listeners {
+        tcp: addresses.into_iter().collect(),
+        has_unix_socket: unix?.lines().any(is_unix_service),
+    })
 }
 
 /// The flows of the open connections. One is incoming if a socket listens on its local port.

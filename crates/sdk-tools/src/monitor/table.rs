@@ -31,7 +31,6 @@ const ACK: u8 = 0x10;
 const SOURCE_PORT: u32 = 0;
 const DESTINATION_PORT: u32 = 2;
 /// Linux gives ports from here on to programs that ask for any port.
-#[doc(hidden)]
 pub const FIRST_EPHEMERAL_PORT: u16 = 32768;
 
 /// What a set counts. Every key begins with the remote address. Each packet counts in exactly one

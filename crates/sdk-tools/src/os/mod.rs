@@ -9,7 +9,6 @@ mod cmd;
 mod interpreter;
 mod names;
 mod networks;
-#[doc(hidden)]
 pub mod ports;
 mod programs;
 #[cfg(unix)]

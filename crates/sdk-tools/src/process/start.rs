@@ -104,7 +104,6 @@ pub(crate) fn led(command: &mut Command) {
 
 /// The variable of a command with the directories that come first in its `PATH`. Unlike `PATH` itself, it
 /// does no harm if a plugin passes it on to a machine.
-#[doc(hidden)]
 pub const PATH_PREFIX: &str = "KITCHEN_PATH_PREFIX";
 
 fn apply_path_prefix(command: &mut Command) {

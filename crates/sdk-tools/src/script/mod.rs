@@ -21,7 +21,6 @@ mod upload;
 pub(crate) use broken_pipes::allow_broken_pipes;
 pub use clean::clean_user_data;
 pub use host::{Host, local_command, local_program};
-#[doc(hidden)]
 pub use negation::IgnoredFailure;
 pub use outline::{SimpleCommand, simple_commands};
 pub use upload::{CleanFiles, clean_copy};

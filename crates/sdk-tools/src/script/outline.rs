@@ -4,7 +4,6 @@ use super::lexer;
 
 /// A program with its arguments.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SimpleCommand {
     /// Without quotes. Keywords and assignments may precede the program. A NUL stands for an expansion.
     pub words: Vec<String>,

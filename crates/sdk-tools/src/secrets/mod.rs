@@ -74,7 +74,6 @@ impl Secrets {
     }
 
     /// Keeps these names readable, even if a secret is one of them or a part of one.
-    #[doc(hidden)]
     pub fn add_public_names<'a>(&self, names: impl IntoIterator<Item = &'a String>) {
         let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
         for name in names {
@@ -113,7 +112,6 @@ impl Secrets {
     }
 
     /// Where `text` has secrets, in order.
-    #[doc(hidden)]
     pub fn find_spans(&self, text: &str) -> Vec<Range<usize>> {
         let mut spans = self.matcher().find_spans(text);
         spans.extend(shapes::find_spans(text));
@@ -121,7 +119,6 @@ impl Secrets {
     }
 
     /// A number that grows when a new secret is learned.
-    #[doc(hidden)]
     pub fn count_forms(&self) -> usize {
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
         known.patterns.len()

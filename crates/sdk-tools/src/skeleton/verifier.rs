@@ -88,7 +88,6 @@ pub trait ToolVerifier: Sync {
 }
 
 /// One call of a verifier for one instance.
-#[non_exhaustive]
 pub struct Verification<'a, Config> {
     /// The context of the call.
     pub cx: &'a Context,

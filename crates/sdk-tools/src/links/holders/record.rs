@@ -7,12 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::links::rules::{Action, Direction, Rule};
 
+/// The key of the list of holders in the state.
 pub const STATE_KEY: &str = "packet_holders";
 
+/// A process that disturbs the packets of one queue.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Holder {
     /// Unique. `gc` keeps a container whose name is in a state.
     pub name: String,
+    /// The number of its NFQUEUE.
     pub queue: u16,
     pub(super) settings: String,
     /// False while it starts or ends.
