@@ -8,7 +8,7 @@ use crate::splitter::{LONGEST_OBJECT, Splitter};
 const INCOMPLETE: &str = "; this history is incomplete: ";
 
 /// Such a line may be an operation that cannot be read, so it must not pass for other output.
-const HAS_NUL: &str = "the history has NUL bytes and may be UTF-16 without a byte order mark at its start. Let the client print UTF-8";
+const HAS_NUL: &str = "the history has NUL bytes and may be UTF-16. Let the client print UTF-8";
 
 /// Reads a history in any of its notations, line by line.
 ///

@@ -317,7 +317,7 @@ fn old_plugin_project() -> Project {
 fn fields_of_protocol_1_0_are_refused_with_their_new_names() {
     let project = old_plugin_project();
     project.kitchen("create").succeeds();
-    let doctor = project.kitchen("doctor").exits(1).transcript();
+    let doctor = project.kitchen("doctor").exits(3).transcript();
     assert!(doctor.contains("Rename `faults` to `findings`"), "{doctor}");
     let package = project.kitchen("package").transcript();
     assert!(package.contains("Rename `path` to `image`"), "{package}");

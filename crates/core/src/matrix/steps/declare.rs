@@ -65,6 +65,10 @@ pub(crate) enum Parser {
 }
 
 impl Form {
+    pub(crate) fn is_block(&self) -> bool {
+        matches!(self.parser(), Some(Parser::Block(_)))
+    }
+
     pub(super) fn read_step(
         &self,
         fields: &mut Fields<'_, '_>,

@@ -5,12 +5,12 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use crate::event::{EventKind, Failure, FailureKind, Outcome, Place, Planned};
+use crate::matrix::{Form, WeakPass};
 use banquet_sdk::TestCase;
 use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
-use crate::matrix::WeakPass;
 use crate::verdict::approval::{self, Approval};
 use crate::verdict::text::doing;
 
@@ -281,7 +281,10 @@ impl Subject {
 
     /// Whether the step at `path` can have children that its tests have requested.
     pub(crate) fn can_request_steps(&self, path: &[usize]) -> bool {
-        self.by_path.contains_key(path) && !self.by_path.contains_key(&[path, &[1]].concat())
+        let form = self
+            .find_planned(path)
+            .and_then(|step| Form::named(&step.action));
+        form.is_some_and(|form| !form.is_block())
     }
 
     pub(crate) fn find_planned(&self, path: &[usize]) -> Option<&Planned> {
