@@ -276,9 +276,9 @@ run_hosts() {
     await_services
     # These two tests expect the reset of a connection, which Wine 8 turns into an orderly close.
     run_client .ci/hosts/cargo windows test --quiet --no-fail-fast \
-        -p banquet-core -p banquet-sdk-tools --lib -- \
+        -p banquet-core -p banquet-system -p banquet-network -p banquet-stack -p banquet-sdk-tools --lib -- \
         --skip failed_dial_resets_the_connection --skip broken_transport_counts_only_if_a_client_comes
-    run_client .ci/hosts/cargo windows test --quiet -p banquet-core -p banquet-sdk-tools --lib record:: -- --ignored
+    run_client .ci/hosts/cargo windows test --quiet -p banquet-core -p banquet-system -p banquet-network -p banquet-stack -p banquet-sdk-tools --lib record:: -- --ignored
     # Wine 8 forgets that an access list inherits nothing.
     run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --include-ignored --skip a_private_file_stays_private
     test_suite hosts

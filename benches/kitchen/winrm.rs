@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Discard, Exec, Identity, State, Transport};
 use banquet_sdk_testing::requires_with;
-use banquet_sdk_tools::cleanup::complete;
+use banquet_system::cleanup::complete;
 use banquet_test_kit::measure::{Table, pair};
 use banquet_test_kit::stand_ins::windows::{StandIn, python};
 

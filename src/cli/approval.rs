@@ -9,7 +9,7 @@ use banquet_core::plan::Plan;
 use banquet_core::record::Inbox;
 use banquet_core::run::Approver;
 use banquet_sdk::{Line, Output, Stream, async_trait};
-use banquet_sdk_tools::os::terminal::InputMode;
+use banquet_system::os::terminal::InputMode;
 use tokio::sync::Mutex;
 
 use super::args::Pace;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_core::explore;
 use banquet_core::state::Project;
-use banquet_sdk_tools::release::{is_unused_for, list_exports, remove_export};
+use banquet_stack::release::{is_unused_for, list_exports, remove_export};
 
 use super::terminal::mask;
 

@@ -270,7 +270,7 @@ fn render_masked(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize
 #[cfg(test)]
 mod tests {
     use banquet_core::config::Problem;
-    use banquet_sdk_tools::Gather;
+    use banquet_system::Gather;
 
     use super::*;
 

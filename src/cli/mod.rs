@@ -46,14 +46,14 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     terminal::streams::prepare();
     completion::answer(Arguments::command);
     let exit = call(arguments);
-    banquet_sdk_tools::release::remove_local_copies();
-    if banquet_sdk_tools::os::terminal::has_hung_up() {
+    banquet_stack::release::remove_local_copies();
+    if banquet_system::os::terminal::has_hung_up() {
         return ExitCode::from(exit::HUNG_UP);
     }
     exit.into()
 }
 
-pub use banquet_sdk_tools::os::terminal::session_main;
+pub use banquet_system::os::terminal::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use banquet_core::event::Shard;
 use banquet_core::matrix::Selection;
 use banquet_core::state::Format;
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use clap::{Args, ValueHint};
 use serde::Deserialize;
 

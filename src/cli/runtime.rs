@@ -4,9 +4,9 @@ use std::io::IsTerminal;
 use std::ops::Deref;
 
 use banquet_core::run::Stop;
-use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::os::terminal::Signals;
-use banquet_sdk_tools::outside::file::INSTANT;
+use banquet_system::cleanup;
+use banquet_system::os::terminal::Signals;
+use banquet_system::outside::file::INSTANT;
 use futures::future::LocalBoxFuture;
 
 use super::error::CliError;

@@ -145,7 +145,7 @@ pub fn builtin() -> Registry {
     ));
     #[cfg(all(unix, feature = "metal"))]
     registry.add_driver(banquet_metal::Metal::default());
-    if banquet_sdk_tools::os::IS_WINDOWS {
+    if banquet_system::os::IS_WINDOWS {
         registry.add_driver(super::unavailable::QEMU);
         registry.add_driver(super::unavailable::METAL);
     }

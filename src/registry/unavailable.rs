@@ -1,7 +1,7 @@
 //! A driver that cannot be built for this system, so that a configuration gets a reason.
 
 use banquet_sdk::{Capabilities, Context, Driver, PluginInfo, Result, State, Status, async_trait};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 /// Takes the place of a driver on Windows.
 pub struct Unavailable {

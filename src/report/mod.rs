@@ -24,7 +24,7 @@ use banquet_core::record::{self, Keep, Runs, Writer, late_secrets};
 use banquet_core::run::{Cause, Event, EventKind};
 use banquet_core::verdict::Verdict;
 use banquet_core::verdict::progress::Progress;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 pub use formats::Format;
 use formats::ci;
 pub(crate) use formats::links::workspace_root;

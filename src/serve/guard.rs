@@ -10,7 +10,7 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use banquet_sdk_tools::{Secrets, encoding};
+use banquet_system::{Secrets, encoding};
 use futures::TryStreamExt;
 use http_body_util::BodyExt;
 use tokio::sync::SemaphorePermit;

@@ -1,7 +1,7 @@
 //! The headers with which a request is repeated safely, and those between a server and its sites.
 
 use axum::http::HeaderMap;
-use banquet_sdk_tools::encoding::percent_decode;
+use banquet_system::encoding::percent_decode;
 
 use super::error::ApiError;
 

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk_tools::Secrets;
-use banquet_sdk_tools::os::terminal::Signals;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::Secrets;
+use banquet_system::os::terminal::Signals;
+use banquet_system::tasks::spawn_blocking;
 use futures::FutureExt;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;

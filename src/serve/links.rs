@@ -1,6 +1,6 @@
 //! Relative links to the server's page.
 
-use banquet_sdk_tools::encoding::url_component;
+use banquet_system::encoding::url_component;
 use serde::Deserialize;
 
 pub const SITES_LINK: &str = "?sites";

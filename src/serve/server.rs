@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use axum::http::HeaderMap;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 

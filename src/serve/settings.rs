@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use banquet_yaml::{Dialect, Verbatim};
 use serde::Deserialize;
 

@@ -1,6 +1,6 @@
 //! Helpers for work that waits or shares data between threads.
 
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::tasks::spawn_blocking;
 
 use super::error::ApiError;
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 

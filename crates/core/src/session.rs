@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 
 use crate::config::{self, Config, LoadOptions, Problem, Severity};
 use crate::matrix::{Cluster, Instance, Matrix, Selection, load_without_steps, read_single_step};

@@ -52,7 +52,7 @@ impl Environment {
 
     pub fn variable(&self, name: &str) -> Option<&str> {
         // Windows ignores the case of names, and calls one of them `Path`.
-        if banquet_sdk_tools::os::IS_WINDOWS {
+        if banquet_system::os::IS_WINDOWS {
             let found = self
                 .variables
                 .iter()

@@ -5,8 +5,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk::{Line, Output, Stdin, Stream, async_trait};
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::tool::on_given_path;
+use banquet_system::os::on_given_path;
+use banquet_system::process;
 
 use super::environment::Environment;
 
@@ -87,7 +87,7 @@ pub fn find(environment: &Environment) -> Option<PathBuf> {
 
 /// Lets the program at `ruby` render `template`, the text of `file`.
 pub fn render(ruby: &Path, template: &str, file: &Path, environment: &Environment) -> Answer {
-    let mut command = banquet_sdk_tools::os::command(ruby);
+    let mut command = banquet_system::os::command(ruby);
     command.args(["-rerb", "-e", PROGRAM]).arg(file);
     command.arg(std::process::id().to_string());
     command

@@ -1,4 +1,4 @@
-//! The lines between the kitchen and a tap. `tap` is one side, and `links::tap` of banquet-sdk-tools the other.
+//! The lines between the kitchen and a tap. `tap` is one side, and `links::tap` of banquet-network the other.
 
 use std::io::{self, Write};
 use std::net::IpAddr;

@@ -12,7 +12,7 @@ use banquet_sdk::{
     Transport, async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Subject, unique};
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use schemars::JsonSchema;
 use tokio::time::{Instant, sleep};
 
@@ -129,7 +129,7 @@ impl Driver for CloudDriver {
                 }
                 let list = || async { Ok(self.to_remove(cx, noted)) };
                 let limit = Duration::from_secs(60);
-                banquet_sdk_tools::removal::remove_listed(
+                banquet_sdk_tools::provider::removal::remove_listed(
                     cx,
                     "machines",
                     limit,

@@ -10,8 +10,8 @@ use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin,
 };
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::process::Collect;
+use banquet_system::os;
+use banquet_system::process::Collect;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use futures::FutureExt;

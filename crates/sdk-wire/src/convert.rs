@@ -8,7 +8,7 @@ use banquet_sdk::{
     CaseStatus, Changes, Context, Converged, Delay, Error, Finding, Identity, Links, Orphan,
     Output, Peers, Plugins, Section, SkipReason, TestCase, Transport,
 };
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use serde_json::{Map, Value};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -38,7 +38,7 @@ impl From<&Context> for wire::Context {
                 .into(),
             platform: cx.platform.clone(),
             peers: cx.peers.0.clone(),
-            environment: banquet_sdk_tools::no_proxy::for_workstation(&cx.environment),
+            environment: banquet_system::no_proxy::for_workstation(&cx.environment),
             local_prefix: cx.local_prefix.clone(),
             targets: (*cx.targets).clone(),
             root: cx.root.clone(),

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::login;
+use banquet_sdk_tools::shell::login;
 
 use crate::play;
 use crate::settings::Config;

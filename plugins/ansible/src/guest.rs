@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
-use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};
+use banquet_system::os::slashed;
 use serde_json::{Map, json};
 use shell_words::quote;
 

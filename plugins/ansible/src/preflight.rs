@@ -41,7 +41,7 @@ const IGNORED: [(&str, &str); 7] = [
 pub fn check_system() -> Result<()> {
     let alternative =
         "Run Ansible on the machines with `ansible_playbook`, or run the kitchen in WSL.";
-    banquet_sdk_tools::os::needs_unix("Ansible", alternative)
+    banquet_system::os::needs_unix("Ansible", alternative)
 }
 
 /// Fails for settings that a converge would refuse. The kitchen checks the declared paths itself.

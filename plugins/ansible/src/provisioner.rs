@@ -5,9 +5,10 @@ use banquet_sdk::{
     Alternative, Changes, Context, Error, Finding, LocalPath, Placement, PluginInfo, Result,
     WeakSetting,
 };
+use banquet_sdk_tools::impl_provisioner;
+use banquet_sdk_tools::settings::weaker;
 use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
 use banquet_sdk_tools::tool::{Base, Guest};
-use banquet_sdk_tools::{impl_provisioner, weaker};
 
 use crate::settings::{Config, Place, WithoutEffect};
 use crate::{guest, play, preflight, workstation};

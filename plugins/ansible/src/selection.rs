@@ -1,7 +1,7 @@
 //! The groups and the limit that decide which plays run on the instance.
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::login;
+use banquet_sdk_tools::shell::login;
 use banquet_sdk_tools::tool::Stage;
 
 use crate::play;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Changes, Context, Discard, Environment, Error, Finding, Result, Stdin, Target};
-use banquet_sdk_tools::lookup::shown;
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::scratch::Scratch;
+use banquet_sdk_tools::tool::lookup::shown;
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch};
+use banquet_system::process;
+use banquet_system::scratch::Scratch;
 use serde_json::json;
 use shell_words::{join, quote};
 

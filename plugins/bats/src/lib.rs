@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, PluginInfo, Result, State, TestCase, Tests, async_trait};
-use banquet_sdk_tools::lookup::{files_in, named, tests_in};
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
-use banquet_sdk_tools::{busser, cases, impl_verifier};
+use banquet_sdk_tools::tool::busser;
+use banquet_sdk_tools::tool::lookup::{files_in, named, tests_in};
+use banquet_sdk_tools::{cases, impl_verifier};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
@@ -69,7 +70,7 @@ impl Config {
             let found = files_in(root, is_test)?;
             names.extend(found.iter().filter_map(|path| {
                 let inner = path.strip_prefix(root).ok()?;
-                Some(format!("{name}/{}", banquet_sdk_tools::os::slashed(inner)))
+                Some(format!("{name}/{}", banquet_system::os::slashed(inner)))
             }));
         }
         Ok((roots, names))

@@ -5,10 +5,10 @@ use std::time::Instant;
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{CaseStatus, Context, PluginInfo, Result, State, TestCase, Tests, async_trait};
-use banquet_sdk_tools::on_machine::Bench;
+use banquet_sdk_tools::impl_verifier;
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification};
-use banquet_sdk_tools::tool::{Base, file_name};
-use banquet_sdk_tools::{busser, impl_verifier};
+use banquet_sdk_tools::tool::on_machine::Bench;
+use banquet_sdk_tools::tool::{Base, busser, file_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;

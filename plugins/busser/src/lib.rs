@@ -15,11 +15,12 @@ use banquet_sdk::{
     CaseStatus, Connection, Context, Error, Finding, PluginInfo, Result, Shell, State, TestCase,
     Tests, Verifier, async_trait,
 };
-use banquet_sdk_tools::lookup::is_visible;
-use banquet_sdk_tools::on_machine::base;
+use banquet_sdk_tools::shell::login;
 use banquet_sdk_tools::skeleton::verifier_info;
-use banquet_sdk_tools::tool::{file_name, list_directory};
-use banquet_sdk_tools::{busser, cases, login, settings};
+use banquet_sdk_tools::tool::lookup::is_visible;
+use banquet_sdk_tools::tool::on_machine::base;
+use banquet_sdk_tools::tool::{busser, file_name, list_directory};
+use banquet_sdk_tools::{cases, settings};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{CaseStatus, Connection, Context, Result, TestCase};
-use banquet_sdk_tools::busser::{self, HELPERS, name_left_out};
-use banquet_sdk_tools::lookup::is_hidden;
-use banquet_sdk_tools::on_machine::{Bench, base};
+use banquet_sdk_tools::shell::login;
+use banquet_sdk_tools::tool::busser::{self, HELPERS, name_left_out};
+use banquet_sdk_tools::tool::lookup::is_hidden;
+use banquet_sdk_tools::tool::on_machine::{Bench, base};
 use banquet_sdk_tools::tool::{Stage, file_name, list_directory};
-use banquet_sdk_tools::{files, login};
+use banquet_system::files;
 
 use crate::bash::{Variables, find_ending, run_script};
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Context, Section};
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

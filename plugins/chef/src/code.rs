@@ -1,7 +1,7 @@
 //! The shell code that runs on the instance; `as_root` is a function of the kitchen's.
 
 use banquet_sdk::Shell;
-use banquet_sdk_tools::powershell;
+use banquet_sdk_tools::shell::powershell;
 use serde_json::json;
 use shell_words::quote;
 

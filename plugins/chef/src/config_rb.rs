@@ -1,6 +1,6 @@
 //! `client.rb` and `solo.rb`: settings as Ruby.
 
-use banquet_sdk_tools::ruby::{Syntax, is_word, quote};
+use banquet_sdk_tools::tool::ruby::{Syntax, is_word, quote};
 use serde_json::{Map, Value};
 
 use crate::settings::Settings;

@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::{Stage, list_directory, local_path, required};
-use banquet_sdk_tools::{private, process};
+use banquet_system::{private, process, text};
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
@@ -213,7 +212,7 @@ impl Resolver<'_> {
         let shown = words.first().unwrap_or(&OsStr::new("")).to_string_lossy();
         let shown = format!("{} {shown}", program.display());
         self.cx.note(format!("resolving cookbooks: {shown}")).await;
-        let mut command = banquet_sdk_tools::os::command(program);
+        let mut command = banquet_system::os::command(program);
         command.args(words).current_dir(&self.cx.root);
         let status = process::run(command, &Stdin::Empty, &*self.cx.output).await?;
         status.into_result(&shown)

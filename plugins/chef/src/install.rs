@@ -1,9 +1,9 @@
 //! How the product comes onto the instance.
 
 use banquet_sdk::Shell;
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::powershell;
-use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
+use banquet_sdk_tools::shell::powershell;
+use banquet_sdk_tools::shell::script::CLEAN_DOWNLOAD;
+use banquet_system::encoding::url_component;
 use serde_json::json;
 use shell_words::quote;
 

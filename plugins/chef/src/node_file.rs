@@ -5,8 +5,8 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 
 use banquet_sdk::{Error, Result, Shell, State};
-use banquet_sdk_tools::private;
 use banquet_sdk_tools::tool::Guest;
+use banquet_system::private;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -5,8 +5,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Connection, Context, Error, Peer, Result, State};
-use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tool::{file_name, list_directory, read_json};
+use banquet_system::scratch::Scratch;
 use serde_json::{Map, Value, json};
 
 use crate::config_rb::node_name;
@@ -176,7 +176,7 @@ fn read(path: &Path) -> Result<Option<Value>> {
 /// Whole or not at all: other members read it meanwhile.
 fn write(path: &Path, json: &Value) -> Result<()> {
     let text = serde_json::to_vec_pretty(json).map_err(std::io::Error::from)?;
-    Ok(banquet_sdk_tools::private::replace(path, &text)?)
+    Ok(banquet_system::private::replace(path, &text)?)
 }
 
 /// The name that a Policyfile's lock gives.

@@ -1,7 +1,7 @@
 //! Finds the client on the instance.
 
 use banquet_sdk::{Result, Shell};
-use banquet_sdk_tools::powershell;
+use banquet_sdk_tools::shell::powershell;
 use banquet_sdk_tools::tool::Guest;
 use serde_json::json;
 use shell_words::quote;

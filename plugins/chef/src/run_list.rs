@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::read_json;
+use banquet_system::text;
 use serde_json::Value;
 
 use crate::ruby_role;

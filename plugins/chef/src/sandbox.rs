@@ -4,9 +4,9 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::lookup::{is_visible, shown};
-use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tool::Stage;
+use banquet_sdk_tools::tool::lookup::{is_visible, shown};
+use banquet_system::scratch::Scratch;
 use serde_json::{Map, Value, json};
 use walkdir::WalkDir;
 

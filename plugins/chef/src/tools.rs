@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::tool::on_path;
+use banquet_system::os::on_path;
 
 /// A program that may have several names.
 pub struct Tool {

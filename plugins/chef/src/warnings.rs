@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Shell};
-use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::local_path;
+use banquet_system::text;
 
 use crate::config_rb::has_interpolation;
 use crate::cookbooks::{Source, declared_name};

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
+use banquet_network::links::holders;
 use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::Monitoring;
@@ -13,7 +14,6 @@ use banquet_sdk::{
     Network, Orphan, Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Section,
     SnapshotControl, Snapshots, State, Status,
 };
-use banquet_sdk_tools::links::holders;
 use serde_json::{Map, Value};
 
 use crate::access::peer_files;
@@ -114,7 +114,9 @@ impl Driver for Docker {
         let image = match self.flavor {
             _ if has("image") || has("dockerfile") => return Map::new(),
             Flavor::Dokken => crate::config::dokken::default_image(platform),
-            Flavor::Docker | Flavor::Cli => banquet_sdk_tools::container::default_image(platform),
+            Flavor::Docker | Flavor::Cli => {
+                banquet_sdk_tools::shell::container::default_image(platform)
+            }
         };
         Map::from_iter([("image".into(), image.into())])
     }

@@ -2,7 +2,7 @@
 //! find it.
 
 use banquet_sdk::{Context, Error};
-use banquet_sdk_tools::cloud::back_off;
+use banquet_sdk_tools::provider::cloud::back_off;
 use tokio::time::{Instant, sleep};
 
 use crate::errors::Refusal;

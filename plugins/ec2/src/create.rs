@@ -2,8 +2,8 @@
 
 use aws_sdk_ec2::types::InstanceStateName;
 use banquet_sdk::{Context, Error, Residue, Result, State};
-use banquet_sdk_tools::cloud::key::KeyPair;
-use banquet_sdk_tools::cloud::{self, password};
+use banquet_sdk_tools::provider::cloud::key::KeyPair;
+use banquet_sdk_tools::provider::cloud::{self, password};
 use tokio::sync::Mutex;
 
 use crate::client::{Account, ENDPOINT, REGION};

@@ -8,8 +8,8 @@ use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, Orphan, PluginInfo, Power,
     Result, SnapshotControl, Snapshots, State, Status, WeakSetting, async_trait,
 };
-use banquet_sdk_tools::cloud::ingress;
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::provider::cloud::ingress;
+use banquet_sdk_tools::settings::weaker;
 
 use crate::client::{Account, Accounts, ENDPOINT, REGION};
 use crate::create::Creation;
@@ -122,7 +122,7 @@ impl Driver for Ec2 {
             "password",
             "hostname",
             "address",
-            banquet_sdk_tools::addresses::STATE_KEY,
+            banquet_network::addresses::STATE_KEY,
         ] {
             state.remove(key);
         }

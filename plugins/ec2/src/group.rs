@@ -5,7 +5,7 @@ use aws_sdk_ec2::types::{
     Filter, IpPermission, IpRange, Ipv6Range, ResourceType, SecurityGroup, UserIdGroupPair,
 };
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::removal;
+use banquet_sdk_tools::provider::removal;
 
 use crate::client::Account;
 use crate::consistency::{self, GROUP_NOT_FOUND};

@@ -2,7 +2,7 @@
 
 use aws_sdk_ec2::types::{BootModeValues, Image, ImageState};
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::cloud::platform::{Family, Platform};
+use banquet_sdk_tools::provider::cloud::platform::{Family, Platform};
 
 use crate::client::Account;
 use crate::errors::{Cause, Refusal};

@@ -3,7 +3,7 @@
 use aws_sdk_ec2::primitives::Blob;
 use aws_sdk_ec2::types::{KeyPairInfo, ResourceType};
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::cloud::key::{KeyPair, forget};
+use banquet_sdk_tools::provider::cloud::key::{KeyPair, forget};
 
 use crate::client::Account;
 use crate::errors::{Cause, Refusal};

@@ -4,8 +4,9 @@ use std::sync::OnceLock;
 use std::time::Instant;
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceStateName};
+use banquet_network::addresses;
 use banquet_sdk::{Context, Error, Result, State, Status};
-use banquet_sdk_tools::{addresses, cloud};
+use banquet_sdk_tools::provider::cloud;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
@@ -222,7 +223,10 @@ where
     };
     let removing = |id| cx.note(format!("removing machine {id}"));
     let limit = settings.patience();
-    banquet_sdk_tools::removal::remove_listed(cx, "machines", limit, list, remove, removing).await
+    banquet_sdk_tools::provider::removal::remove_listed(
+        cx, "machines", limit, list, remove, removing,
+    )
+    .await
 }
 
 /// Removes the machine `id`, which is known to be ours.

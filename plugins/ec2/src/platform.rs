@@ -1,7 +1,7 @@
 //! Common platforms: how their images are found and whom they let in. The owners' account numbers
 //! and the patterns of names are facts that kitchen-ec2 collected (aws/standard_platform).
 
-use banquet_sdk_tools::cloud::platform::{DEBIANS, Family, Platform};
+use banquet_sdk_tools::provider::cloud::platform::{DEBIANS, Family, Platform};
 
 /// The account of FreeBSD's current releases, and the one that kitchen-ec2 searches.
 const FREEBSD_OWNERS: [&str; 2] = ["782442783595", "118940168514"];

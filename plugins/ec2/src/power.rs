@@ -2,8 +2,8 @@
 
 use aws_sdk_ec2::types::{Instance, InstanceStateName};
 use banquet_sdk::{Context, Error, Exec, Power, Result, Shell, State};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
+use banquet_system::process::Collect;
 
 use crate::client::Account;
 use crate::errors::Refusal;

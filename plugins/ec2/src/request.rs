@@ -7,7 +7,7 @@ use aws_sdk_ec2::types::{
     ResourceType, ShutdownBehavior, SpotInstanceType, SpotMarketOptions,
 };
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::script::clean_user_data;
+use banquet_sdk_tools::shell::script::clean_user_data;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
 

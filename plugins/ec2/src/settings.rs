@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::cloud::key::KeyType;
+use banquet_sdk_tools::provider::cloud::key::KeyType;
 use banquet_sdk_tools::settings::seconds;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use aws_sdk_ec2::types::{Filter, Image, ImageState, ResourceType};
 use banquet_sdk::{Context, Disk, Error, Result, State};
-use banquet_sdk_tools::cloud::labels;
+use banquet_sdk_tools::provider::cloud::labels;
 
 use crate::client::Account;
 use crate::machine::ID;

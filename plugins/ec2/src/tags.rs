@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aws_sdk_ec2::types::{Filter, ResourceType, Tag, TagSpecification};
 use banquet_sdk::Identity;
-use banquet_sdk_tools::cloud::labels::{self, CLUSTER, INSTANCE, PROJECT};
+use banquet_sdk_tools::provider::cloud::labels::{self, CLUSTER, INSTANCE, PROJECT};
 
 /// Whose the resources of a call are.
 #[derive(Clone, Debug)]

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::outside::file;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::os;
+use banquet_system::outside::file;
+use banquet_system::tasks::spawn_blocking;
 
 /// Copies each source, under its own name, into directory `target`, which is made. Dropping the
 /// future ends the copy before the next file.
@@ -100,7 +100,7 @@ fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
 }
 
 fn copy_link(source: &Path, target: &Path) -> io::Result<()> {
-    banquet_sdk_tools::files::remove_if_exists(target)?;
+    banquet_system::files::remove_if_exists(target)?;
     os::copy_link(source, target)
 }
 

@@ -3,7 +3,8 @@
 use banquet_sdk::{
     Capabilities, Context, Driver, PluginInfo, Result, Routes, State, Status, Stdin, async_trait,
 };
-use banquet_sdk_tools::{process, script};
+use banquet_sdk_tools::shell::script;
+use banquet_system::process;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

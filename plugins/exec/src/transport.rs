@@ -9,9 +9,9 @@ use banquet_sdk::{
     Connection, Context, Error, Exec as Request, ExitStatus, LoginCommand, Output, Placement,
     PluginInfo, PortStream, Result, State, Target, Transport, async_trait,
 };
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::shell::unlisted;
-use banquet_sdk_tools::{os, powershell};
+use banquet_sdk_tools::shell::powershell;
+use banquet_system::os;
+use banquet_system::process::{self, unlisted};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

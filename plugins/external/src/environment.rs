@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::{Context, Target};
-use banquet_sdk_tools::{Secrets, process};
+use banquet_system::{Secrets, process};
 use serde_json::{Value, json};
 
 use crate::config::Config;

@@ -5,9 +5,10 @@ use std::sync::{Mutex, PoisonError};
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream};
-use banquet_sdk_tools::process::{self, Collect, MAX_LINE};
-use banquet_sdk_tools::tool::on_path;
-use banquet_sdk_tools::{Secrets, script};
+use banquet_sdk_tools::shell::script;
+use banquet_system::Secrets;
+use banquet_system::os::on_path;
+use banquet_system::process::{self, Collect, MAX_LINE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

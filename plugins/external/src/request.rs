@@ -1,7 +1,7 @@
 //! `ProviderRequest` of the protocol.
 
 use banquet_sdk::{Context, SshTarget, State, Target};
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::{Map, Value, json};
 
 use crate::config::Config;

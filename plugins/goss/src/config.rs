@@ -5,7 +5,7 @@ use std::path::Path;
 
 use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::lookup::files_in;
+use banquet_sdk_tools::tool::lookup::files_in;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -57,6 +57,6 @@ impl Config {
         let inner = found
             .iter()
             .filter_map(|path| path.strip_prefix(directory).ok());
-        Ok(inner.map(banquet_sdk_tools::os::slashed).collect())
+        Ok(inner.map(banquet_system::os::slashed).collect())
     }
 }

@@ -6,8 +6,8 @@ mod report;
 
 use banquet_sdk::{Context, ErrorKind, PluginInfo, Result, State, TestCase, Tests, async_trait};
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
-use banquet_sdk_tools::tool::{self, Base};
-use banquet_sdk_tools::{cases, impl_verifier, on_machine};
+use banquet_sdk_tools::tool::{self, Base, on_machine};
+use banquet_sdk_tools::{cases, impl_verifier};
 use config::Config;
 use config::GOSS;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, Result, Tests as Found};
-use banquet_sdk_tools::lookup::tests_in;
+use banquet_sdk_tools::tool::lookup::tests_in;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -249,7 +249,7 @@ pub struct Profiles {
 
 impl Profiles {
     fn add_local(&mut self, root: &Path, path: &Path) {
-        let canonical = banquet_sdk_tools::os::real_path(path).unwrap_or_else(|_| path.to_owned());
+        let canonical = banquet_system::os::real_path(path).unwrap_or_else(|_| path.to_owned());
         if !self.local.contains(&canonical) {
             self.local.push(canonical);
             self.words.push(local_profile::argument(root, path));

@@ -15,9 +15,11 @@ use banquet_sdk::{
     Connection, Context, Error, ExitStatus, Finding, LocalPath, Placement, PluginInfo, Result,
     State, Stdin, Target, TestCase, Tests, Verifier, async_trait,
 };
-use banquet_sdk_tools::on_machine::base;
+use banquet_sdk_tools::cases;
+use banquet_sdk_tools::shell::script;
+use banquet_sdk_tools::tool::on_machine::base;
 use banquet_sdk_tools::tool::{self, Base, Stage, Watch};
-use banquet_sdk_tools::{cases, process, script};
+use banquet_system::{os, process};
 use serde_json::{Map, Value, json};
 
 use config::{Config, Profiles};
@@ -74,7 +76,7 @@ impl Inspec {
             Some(program) => program,
             None => {
                 let mut programs = self.programs.into_iter();
-                let found = programs.find(|name| tool::on_path(name).is_some());
+                let found = programs.find(|name| os::on_path(name).is_some());
                 found.unwrap_or(self.programs[0])
             }
         }
@@ -231,7 +233,7 @@ impl Run<'_> {
         let mut words = vec![self.program.to_owned(), "exec".into()];
         words.extend(arguments(config, self.profiles, &reporters, &stage)?);
         words.extend(options.arguments());
-        let mut command = script::local_command(cx, &banquet_sdk_tools::os::join(&words))?;
+        let mut command = script::local_command(cx, &banquet_system::os::join(&words))?;
         command.envs(self.state.environment()).envs(variables);
         command.envs(licence::variables(cx, config)?);
         let stdin = Stdin::bytes(options.into_json().to_string());

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
-use banquet_sdk_tools::lookup::there;
 use banquet_sdk_tools::tool::local_path;
+use banquet_sdk_tools::tool::lookup::there;
 
 /// The path that the setting at the pointer `at` names. It must exist; `~/` is the home directory.
 pub(crate) fn resolve(root: &Path, text: &str, at: &str) -> Result<PathBuf> {
@@ -20,7 +20,7 @@ pub(crate) fn resolve(root: &Path, text: &str, at: &str) -> Result<PathBuf> {
 /// stays plain only if all dependencies are found from the profile, and none from the project.
 pub(crate) fn argument(root: &Path, path: &Path) -> String {
     let metadata = std::fs::read(path.join("inspec.yml")).unwrap_or_default();
-    let metadata = banquet_sdk_tools::text::from_bytes(&metadata);
+    let metadata = banquet_system::text::from_bytes(&metadata);
     let is_profile = |path: PathBuf| path.is_file() || path.join("inspec.yml").is_file();
     let counts_from_profile = relative_dependencies(&metadata)
         .all(|it| is_profile(path.join(it)) && !is_profile(root.join(it)));

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, SshTarget, State, Target};
-use banquet_sdk_tools::login::engine_replaces_ssh;
+use banquet_sdk_tools::shell::login::engine_replaces_ssh;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 

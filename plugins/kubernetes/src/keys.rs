@@ -28,7 +28,7 @@ pub const OF_POD: [&str; 8] = [
     "hostname",
     "host_name",
     "address",
-    banquet_sdk_tools::addresses::STATE_KEY,
+    banquet_network::addresses::STATE_KEY,
 ];
 /// The keys that end with the instance.
 pub const OF_INSTANCE: [&str; 5] = [CLAIM, NAMESPACE, KUBECONFIG, CONTEXT, SERVER];

@@ -6,8 +6,8 @@ use banquet_sdk::lenient::Seconds;
 use banquet_sdk::{
     Connection, Context, Error, LoginCommand, PluginInfo, Result, State, Transport, async_trait,
 };
-use banquet_sdk_tools::container::LOGIN;
 use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::shell::container::LOGIN;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -247,7 +247,7 @@ impl Boot<'_> {
         let configured = self
             .cx
             .transport_setting("port")
-            .map(banquet_sdk_tools::text::unquoted);
+            .map(banquet_system::text::unquoted);
         configured.and_then(|it| it.parse().ok()).or(usual)
     }
 

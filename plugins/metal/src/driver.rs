@@ -9,9 +9,9 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Expand, Finding, Installer, Orphan, PluginInfo,
     Power, Result, State, Status,
 };
-use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::settings::missing_of;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::files::if_exists;
+use banquet_system::tasks::join_all;
 
 use crate::bmc::{Checkup, Controller, RefusedLogins};
 use crate::boot::{Boot, INSTALLED, OFF, READY, STAGE};

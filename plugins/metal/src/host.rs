@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use banquet_sdk::lenient::{Text, Texts};
-use banquet_sdk_tools::http::Uri;
+use banquet_sdk_tools::provider::http::Uri;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

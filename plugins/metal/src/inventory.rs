@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result, lenient, wording};
-use banquet_sdk_tools::{files, text};
+use banquet_system::{files, text};
 use banquet_yaml::{Dialect, parse_boolean};
 use serde_json::Value;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, State};
-use banquet_sdk_tools::lease::{Lease, Leases};
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_sdk_tools::provider::lease::{Lease, Leases};
+use banquet_system::tasks::try_join_all;
 use futures::FutureExt;
 use tokio::time::Instant;
 

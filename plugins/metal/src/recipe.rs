@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 
 use banquet_sdk::lenient::{self, List};
 use banquet_sdk::{Context, Error, Expand, Result, State};
-use banquet_sdk_tools::cloud::key::{KeyPair, KeyType};
-use banquet_sdk_tools::{files, private, text};
+use banquet_sdk_tools::provider::cloud::key::{KeyPair, KeyType};
+use banquet_system::{files, private, text};
 use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 use serde_json::json;

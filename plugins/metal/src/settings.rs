@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Texts};
 use banquet_sdk::{Context, Error, LocalPath, Result};
-use banquet_sdk_tools::lease::Leases;
+use banquet_sdk_tools::provider::lease::Leases;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::cloud::back_off;
-use banquet_sdk_tools::http::{Bytes, Link, Method, Request, Response, Tls, Uri, excerpt};
-use banquet_sdk_tools::process;
+use banquet_sdk_tools::provider::cloud::back_off;
+use banquet_sdk_tools::provider::http::{
+    Bytes, Link, Method, Request, Response, Tls, Uri, excerpt,
+};
+use banquet_system::process;
 use serde_json::Value;
 use tokio::sync::{Mutex, MutexGuard, Semaphore};
 use tokio::time::Instant;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, Power, Result, State, Status};
-use banquet_sdk_tools::cloud::key::{self, KeyPair, KeyType};
-use banquet_sdk_tools::cloud::{labels, password};
-use banquet_sdk_tools::script::clean_user_data;
+use banquet_sdk_tools::provider::cloud::key::{self, KeyPair, KeyType};
+use banquet_sdk_tools::provider::cloud::{labels, password};
+use banquet_sdk_tools::shell::script::clean_user_data;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Error, Result, Section};
-use banquet_sdk_tools::http::Tls;
-use banquet_sdk_tools::outside::file::read_from;
-use banquet_sdk_tools::text;
+use banquet_sdk_tools::provider::http::Tls;
+use banquet_system::outside::file::read_from;
+use banquet_system::text;
 use banquet_yaml::Dialect;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! What would keep a server from being created.
 
 use banquet_sdk::{Error, Finding, Result};
-use banquet_sdk_tools::encoding::url_component;
+use banquet_system::encoding::url_component;
 use serde_json::Value;
 
 use crate::api::{Api, NEUTRON, NOVA, text};

@@ -8,9 +8,9 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LocalPath, Network, Orphan, Peers, PluginInfo,
     Power, Result, State, Status, WeakSetting,
 };
-use banquet_sdk_tools::cloud::ingress;
-use banquet_sdk_tools::tasks::try_join_all;
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::provider::cloud::ingress;
+use banquet_sdk_tools::settings::weaker;
+use banquet_system::tasks::try_join_all;
 
 use crate::api::{Api, Clouds};
 use crate::resource::{KINDS, Resource};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::cloud::platform::{Family, Platform};
-use banquet_sdk_tools::encoding::url_component;
+use banquet_sdk_tools::provider::cloud::platform::{Family, Platform};
+use banquet_system::encoding::url_component;
 use serde_json::Value;
 
 use crate::api::{Api, GLANCE, NEUTRON, NOVA, Service, items, text};

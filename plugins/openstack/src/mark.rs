@@ -4,8 +4,8 @@
 
 use banquet_sdk::names::{Claim, LONGEST};
 use banquet_sdk::{Error, Identity, Result};
-use banquet_sdk_tools::cloud::key;
-use banquet_sdk_tools::encoding;
+use banquet_sdk_tools::provider::cloud::key;
+use banquet_system::encoding;
 
 const LONGEST_TAG: usize = 60;
 /// Room for the id of a run.

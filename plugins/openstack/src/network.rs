@@ -1,8 +1,8 @@
 //! The security group, the ports and the floating IP of a server.
 
 use banquet_sdk::{Error, Result, State};
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::http::Method;
+use banquet_sdk_tools::provider::http::Method;
+use banquet_system::encoding::url_component;
 use serde_json::{Value, json};
 
 use crate::api::{Api, NEUTRON, items, text};

@@ -1,7 +1,7 @@
 //! What OpenStack says when it refuses, and what the user can do.
 
 use banquet_sdk::Error;
-use banquet_sdk_tools::http::excerpt;
+use banquet_sdk_tools::provider::http::excerpt;
 use serde_json::Value;
 
 /// A part of a message in lower case, and the advice for it. The first match counts.

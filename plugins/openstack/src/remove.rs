@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use banquet_sdk::{Orphan, Result, State};
-use banquet_sdk_tools::cloud::{self, key, labels};
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::http::Method;
-use banquet_sdk_tools::removal::remove_listed;
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_sdk_tools::provider::cloud::{self, key, labels};
+use banquet_sdk_tools::provider::http::Method;
+use banquet_sdk_tools::provider::removal::remove_listed;
+use banquet_system::encoding::url_component;
+use banquet_system::tasks::try_join_all;
 
 use crate::api::{Api, text};
 use crate::mark;

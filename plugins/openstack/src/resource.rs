@@ -1,9 +1,9 @@
 //! The kinds of resources that the driver creates, and how it finds them again.
 
 use banquet_sdk::{Error, Identity, Orphan, Result, State};
-use banquet_sdk_tools::cloud::{self, labels};
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::http::Method;
+use banquet_sdk_tools::provider::cloud::{self, labels};
+use banquet_sdk_tools::provider::http::Method;
+use banquet_system::encoding::url_component;
 use serde_json::{Value, json};
 
 use crate::api::{Api, NEUTRON, NOVA, Service, text};

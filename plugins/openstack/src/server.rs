@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Power, Result, Status};
-use banquet_sdk_tools::cloud;
+use banquet_sdk_tools::provider::cloud;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

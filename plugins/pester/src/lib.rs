@@ -10,10 +10,10 @@ use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, LocalPath, PluginInfo, Result, Shell, State,
     TestCase, Tests, Verifier, async_trait,
 };
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::shell::Commands;
-use banquet_sdk_tools::tool::{self, Stage};
-use banquet_sdk_tools::{cases, lookup, powershell};
+use banquet_sdk_tools::cases;
+use banquet_sdk_tools::shell::{Commands, powershell};
+use banquet_sdk_tools::tool::{self, Stage, lookup};
+use banquet_system::scratch::Scratch;
 use serde_json::json;
 
 use config::{Config, WithoutEffect};
@@ -168,7 +168,7 @@ impl<'a> Run<'a> {
             stage.copy(&helpers, "", &visible)?;
         }
         for folder in &self.config.copy_folders.0 {
-            let folder = banquet_sdk_tools::os::real_path(&self.cx.root.join(folder))?;
+            let folder = banquet_system::os::real_path(&self.cx.root.join(folder))?;
             stage.copy(
                 &folder,
                 Path::new("modules").join(folder.file_name().unwrap_or_default()),

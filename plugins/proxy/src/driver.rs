@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use banquet_macros::async_trait;
+use banquet_network::links;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Feature, Finding, Links, Orphan, PluginInfo, Power,
     Result, State, Status,
 };
-use banquet_sdk_tools::lease::{Lease, Leases};
-use banquet_sdk_tools::links;
-use banquet_sdk_tools::power_commands::{self, POWER};
+use banquet_sdk_tools::provider::lease::{Lease, Leases};
+use banquet_sdk_tools::provider::power_commands::{self, POWER};
 
 use crate::settings::{Host, Settings};
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Power, Result, State, lenient};
-use banquet_sdk_tools::lease::Leases;
+use banquet_sdk_tools::provider::lease::Leases;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;

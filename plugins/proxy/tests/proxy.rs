@@ -10,7 +10,7 @@ use banquet_sdk::{
     async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Subject, settings, unique};
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -128,7 +128,7 @@ fn apply(config: &Config, files: &Files, root: &str) -> String {
         "apply".into(),
         format!(
             "{root}/manifests/{}",
-            banquet_sdk_tools::os::slashed(config.manifest.as_ref())
+            banquet_system::os::slashed(config.manifest.as_ref())
         ),
         format!("--modulepath={root}/modules"),
         format!("--fileserverconfig={root}/fileserver.conf"),

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::os;
+use banquet_sdk_tools::shell::script;
 use banquet_sdk_tools::skeleton::peer_facts;
+use banquet_sdk_tools::tool::ruby;
 use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
-use banquet_sdk_tools::{process, ruby, script};
+use banquet_system::{os, process};
 use serde_json::Value;
 
 use crate::settings::Config;

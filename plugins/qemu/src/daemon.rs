@@ -11,8 +11,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::private;
+use banquet_system::files::remove_if_exists;
+use banquet_system::private;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::Command;
 

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
+use banquet_network::links::shared_limits;
 use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
@@ -12,8 +13,7 @@ use banquet_sdk::{
     Network, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Routes,
     SnapshotControl, Snapshots, State, Status, WeakSetting,
 };
-use banquet_sdk_tools::links::shared_limits;
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
 
 use crate::images::sources::Sources;
 use crate::machine::record::{Machine, STATE_KEYS};

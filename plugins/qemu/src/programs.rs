@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::locate;
-use banquet_sdk_tools::{process, tool};
+use banquet_sdk_tools::tool;
+use banquet_system::files::locate;
+use banquet_system::{os, process};
 use tokio::process::Command;
 
 use crate::settings::{Architecture, Settings};
@@ -56,13 +57,9 @@ impl Programs {
             }
             Some(name) => tool::needs(name, &install)?,
             None => tool::needs(&format!("qemu-system-{}", architecture.name()), &install)
-                .or_else(|error| {
-                    tool::on_path(RHEL_BINARY)
-                        .filter(|_| is_native)
-                        .ok_or(error)
-                })?,
+                .or_else(|error| os::on_path(RHEL_BINARY).filter(|_| is_native).ok_or(error))?,
         };
-        let beside = Some(qemu.with_file_name("qemu-img")).filter(|it| tool::is_executable(it));
+        let beside = Some(qemu.with_file_name("qemu-img")).filter(|it| os::is_executable(it));
         let qemu_img = beside.map_or_else(|| tool::needs("qemu-img", &install), Ok)?;
         // Both run in the directory of a machine.
         Ok(Self {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use banquet_network::internet::Internet;
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::values::{SizeBase, parse_size};
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::cloud::platform::Platform;
-use banquet_sdk_tools::internet::Internet;
+use banquet_sdk_tools::provider::cloud::platform::Platform;
 use banquet_sdk_tools::settings::seconds;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;

@@ -7,8 +7,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Disk, Error, Result, State};
-use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
-use banquet_sdk_tools::private;
+use banquet_system::outside::archive::{Rules, unpack_all};
+use banquet_system::private;
 
 use crate::images::format::{Format, read_header};
 use crate::images::sources::BOOT_FILES;

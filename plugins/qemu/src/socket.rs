@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::scratch::Scratch;
+use banquet_system::scratch::Scratch;
 use tokio::net::UnixStream;
 
 /// macOS has the shortest limit.

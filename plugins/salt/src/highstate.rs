@@ -1,8 +1,8 @@
 //! Salt's answer to a highstate: what each state did.
 
 use banquet_sdk::{Changes, Context, Error, Line, Result, Stream};
-use banquet_sdk_tools::text::unquoted;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::text::unquoted;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -181,7 +181,7 @@ mod tests {
     use std::sync::Arc;
 
     use banquet_sdk::{Identity, Section};
-    use banquet_sdk_tools::process::Collect;
+    use banquet_system::process::Collect;
     use serde_json::json;
 
     use super::*;

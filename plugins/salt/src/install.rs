@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::script::clean_copy;
+use banquet_sdk_tools::shell::script::clean_copy;
 use banquet_sdk_tools::tool::{Stage, file_name};
 use shell_words::quote;
 

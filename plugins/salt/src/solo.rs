@@ -1,11 +1,10 @@
 //! Applies the states.
 
 use banquet_sdk::{Changes, Context, Discard, Error, ExitStatus, Result, async_trait};
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::skeleton::{Steps, install_tool};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Tail, Watch, exit_error};
+use banquet_system::scratch::Scratch;
+use banquet_system::{os, process};
 use shell_words::quote;
 
 use crate::highstate::Highstate;
@@ -142,7 +141,7 @@ async fn key(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     };
     tool::needs("gpg", &advice("gpg"))?;
     stage.write_secret(KEY, "")?;
-    let home = banquet_sdk_tools::files::locate(&config.gpg_home, &cx.root);
+    let home = banquet_system::files::locate(&config.gpg_home, &cx.root);
     let file = stage.path().join(KEY);
     let line = format!(
         "gpg --batch --homedir {} --armor --export-secret-keys {} > {}",
@@ -247,7 +246,7 @@ async fn answer(
     let here = Scratch::of(cx)?;
     guest.connection.download(&[&file], here.path()).await?;
     guest.run(&format!("rm -f {path}"), &Discard).await?;
-    let text = banquet_sdk_tools::outside::file::read(&here.path().join(ANSWER), LARGEST)?;
+    let text = banquet_system::outside::file::read(&here.path().join(ANSWER), LARGEST)?;
     let highstate = Highstate::parse(&text)
         .map_err(|error| failed(&format!(", with an answer that cannot be read: {error}")))?;
     highstate.show(cx).await;

@@ -4,9 +4,9 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::os::quote;
-use banquet_sdk_tools::process;
 use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
+use banquet_system::os::quote;
+use banquet_system::process;
 use serde_json::json;
 
 use crate::minion::{below, yaml};

@@ -3,8 +3,8 @@
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-pub use banquet_sdk_tools::outside::archive::explain;
-use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack};
+pub use banquet_system::outside::archive::explain;
+use banquet_system::outside::archive::{LeftOut, Rules, unpack};
 
 /// Writes files and directories to `stream`, each under its own name; links stay links.
 pub fn write(paths: &[PathBuf], stream: impl Write) -> io::Result<()> {

@@ -1,7 +1,7 @@
 //! The keys of the driver and of the transport.
 
+use banquet_network::internet::Internet;
 use banquet_sdk::lenient;
-use banquet_sdk_tools::internet::Internet;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt;
 
 use banquet_sdk::Identity;
 use banquet_sdk::names::Claim;
-use banquet_sdk_tools::procfs::{process_ids, stat_of};
+use banquet_system::procfs::{process_ids, stat_of};
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::HELPER;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result, Tests};
-use banquet_sdk_tools::lookup::tests_in;
+use banquet_sdk_tools::tool::lookup::tests_in;
 use banquet_sdk_tools::tool::text_variables;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;

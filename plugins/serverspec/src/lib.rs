@@ -13,10 +13,10 @@ use banquet_sdk::{
     Alternative, Context, Finding, LocalPath, Placement, PluginInfo, Result, State, TestCase,
     Tests, async_trait,
 };
-use banquet_sdk_tools::on_machine::base;
+use banquet_sdk_tools::impl_verifier;
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
-use banquet_sdk_tools::tool::{self, Base};
-use banquet_sdk_tools::{busser, impl_verifier};
+use banquet_sdk_tools::tool::on_machine::base;
+use banquet_sdk_tools::tool::{self, Base, busser};
 
 pub use awspec::Awspec;
 use config::Config;

@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Result, State, Stdin, Target, TestCase};
-use banquet_sdk_tools::os::quote;
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::{cases, process, script, tool};
+use banquet_sdk_tools::shell::script;
+use banquet_sdk_tools::{cases, tool};
+use banquet_system::os::quote;
+use banquet_system::process;
+use banquet_system::scratch::Scratch;
 
 use crate::config::{Config, INSTALL, own, spec_opts};
 use crate::report::results;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Error, Result, TestCase};
+use banquet_sdk_tools::shell::login;
 use banquet_sdk_tools::skeleton::Verification;
-use banquet_sdk_tools::tool::file_name;
-use banquet_sdk_tools::{busser, login};
+use banquet_sdk_tools::tool::{busser, file_name};
 use shell_words::quote;
 
 use crate::config::{Config, spec_opts};

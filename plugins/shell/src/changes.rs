@@ -71,7 +71,7 @@ impl Output for Sieve<'_> {
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::process::Collect;
+    use banquet_system::process::Collect;
 
     use super::*;
 

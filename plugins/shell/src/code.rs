@@ -1,9 +1,9 @@
 //! The code that runs on the instance, in both shells.
 
 use banquet_sdk::Shell;
-use banquet_sdk_tools::powershell::{self, EXIT_ON_FAILURE};
-use banquet_sdk_tools::shell::unlisted;
+use banquet_sdk_tools::shell::powershell::{self, EXIT_ON_FAILURE};
 use banquet_sdk_tools::tool::Sudo;
+use banquet_system::process::unlisted;
 use serde_json::json;
 use shell_words::quote;
 

@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Connection, Context, Exec, ExitStatus};
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::file_name;
+use banquet_system::process::Collect;
+use banquet_system::text;
 
 /// Lists the entries of `root_path` that the script has written. `chmod` has set the time of its
 /// last change just before it ran.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Shell};
-use banquet_sdk_tools::{lookup, tool};
+use banquet_sdk_tools::tool::{self, lookup};
 use walkdir::WalkDir;
 
 pub fn default_script(cx: &Context) -> &'static str {

@@ -8,10 +8,10 @@ use banquet_sdk::{
     Alternative, Changes, Connection, Context, Converged, Environment, Error, Exec, ExitStatus,
     PluginInfo, Provisioner, Result, State, async_trait,
 };
-use banquet_sdk_tools::script::{CleanFiles, Host};
-use banquet_sdk_tools::shell::{Commands, stop_on_error};
+use banquet_sdk_tools::shell::script::{CleanFiles, Host};
+use banquet_sdk_tools::shell::{Commands, first_line, login, stop_on_error};
 use banquet_sdk_tools::tool::{self, Base, Guest, Stage, Sudo, exit_error, file_name};
-use banquet_sdk_tools::{first_line, login, with_defaults};
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use banquet_sdk::{Connection, Context, Result, TestCase};
 use banquet_sdk_tools::cases;
-use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::shell::Commands;
+use banquet_system::scratch::Scratch;
 
 /// The reports that `junit` names.
 pub(crate) struct Reports<'a> {

@@ -9,11 +9,11 @@ use banquet_sdk::{
     CaseStatus, Connection, Context, Environment, Error, ExitStatus, LocalPath, Output, Placement,
     PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
-use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_locally_on_error;
-use banquet_sdk_tools::shell::stop_on_error_or_false;
+use banquet_sdk_tools::cases;
+use banquet_sdk_tools::shell::script::Host;
+use banquet_sdk_tools::shell::{first_line, login, stop_locally_on_error, stop_on_error_or_false};
 use banquet_sdk_tools::tool::{Watch, pause, text_variables};
-use banquet_sdk_tools::{cases, first_line, login, process};
+use banquet_system::process;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

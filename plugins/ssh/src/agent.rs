@@ -13,7 +13,7 @@ pub(crate) type Agent = AgentClient<Box<dyn AgentStream + Send + Unpin>>;
 const MAX_CONNECTIONS: usize = 256;
 
 pub(crate) async fn connect(socket: &Path) -> Result<Agent, russh::keys::Error> {
-    let stream = banquet_sdk_tools::os::socket::connect(socket).await?;
+    let stream = banquet_system::os::socket::connect(socket).await?;
     Ok(AgentClient::connect(stream).dynamic())
 }
 

@@ -10,9 +10,10 @@ use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, Output, PortStream, Result, Shell, Stdin,
 };
-use banquet_sdk_tools::powershell::{self, Launcher, Printed};
-use banquet_sdk_tools::process::LineWriter;
-use banquet_sdk_tools::{cleanup, systemd};
+use banquet_sdk_tools::shell::powershell::{self, Launcher, Printed};
+use banquet_sdk_tools::shell::systemd;
+use banquet_system::cleanup;
+use banquet_system::process::LineWriter;
 use russh::Channel;
 use russh::client::Msg;
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
@@ -361,7 +362,7 @@ impl Connection for SshConnection {
     async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
         // `SendEnv` and `SetEnv` can pass a proxy on.
         let sent = self.target.environment.iter().cloned().collect();
-        let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &sent);
+        let exec = &*banquet_system::no_proxy::for_machine(exec, &sent);
         if self.shell == Shell::PowerShell {
             return powershell::exec(self, exec, output).await;
         }

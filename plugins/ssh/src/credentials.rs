@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::expand_home;
+use banquet_system::files::expand_home;
 
 use crate::config::Config;
 use crate::ssh_config::HostSettings;
@@ -92,7 +92,7 @@ pub(crate) fn agent_socket(value: &str, home: Option<&Path>) -> Option<PathBuf> 
     };
     let socket = std::env::var_os(variable).filter(|socket| !socket.is_empty());
     // The agent of Windows is a service with a fixed name, and sets no variable.
-    let has_service = banquet_sdk_tools::os::IS_WINDOWS && variable == "SSH_AUTH_SOCK";
+    let has_service = banquet_system::os::IS_WINDOWS && variable == "SSH_AUTH_SOCK";
     let service = has_service.then(|| r"\\.\pipe\openssh-ssh-agent".into());
     socket.or(service).map(PathBuf::from)
 }

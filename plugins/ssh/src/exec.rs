@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream};
-use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::process::LineWriter;
+use banquet_system::cleanup;
+use banquet_system::process::LineWriter;
 use bytes::Bytes;
 use russh::client::Msg;
 use russh::{Channel, ChannelMsg, ChannelReadHalf, ChannelWriteHalf, Pty, Sig};

@@ -5,9 +5,9 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Exec, ExitStatus, Result, Stream};
-use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack_all};
 use banquet_sdk_tools::shell::single_quote;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::outside::archive::{LeftOut, Rules, unpack_all};
+use banquet_system::tasks::spawn_blocking;
 use bytes::Bytes;
 use tokio::sync::mpsc;
 

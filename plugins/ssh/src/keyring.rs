@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::Error;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::tasks::spawn_blocking;
 use russh::keys::agent::AgentIdentity;
 use russh::keys::signature::Signer as _;
 use russh::keys::ssh_encoding::Encode;

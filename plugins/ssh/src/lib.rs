@@ -39,7 +39,7 @@ use banquet_sdk::{
     Connection, Context, Error, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State,
     Transport, WeakSetting,
 };
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
 
 pub use config::Config;
 use connection::{Slot, SshConnection};

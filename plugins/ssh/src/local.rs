@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;

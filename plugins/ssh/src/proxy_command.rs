@@ -4,7 +4,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use banquet_sdk::{Error, PortStream};
-use banquet_sdk_tools::process::{self, Bond};
+use banquet_system::process::{self, Bond};
 use tokio::io::AsyncReadExt;
 use tokio::process::Child;
 use tokio::task::JoinSet;
@@ -81,7 +81,7 @@ impl ProxyCommand {
 /// break a list of commands or a leading assignment.
 fn script(line: &str) -> String {
     let program = line.split_whitespace().next().unwrap_or_default();
-    if banquet_sdk_tools::os::IS_WINDOWS
+    if banquet_system::os::IS_WINDOWS
         || line.contains([';', '&', '|', '(', '\n'])
         || program.contains('=')
         || program == "exec"

@@ -5,7 +5,8 @@
 //! process left behind, which keeps the streams open, holds nobody up.
 
 use banquet_sdk::{Exec, Identity};
-use banquet_sdk_tools::shell::{single_quote, unlisted};
+use banquet_sdk_tools::shell::single_quote;
+use banquet_system::process::unlisted;
 use sha2::{Digest, Sha256};
 
 /// A shell line for the server, with the mark in its answer.

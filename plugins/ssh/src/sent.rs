@@ -75,7 +75,7 @@ pub(crate) fn save(files: &Files, file: &Path) -> Result<()> {
         // Writing to a string cannot fail.
         let _ = write!(text, "{name}\0{hash}\0{mode:o}\0{record}\0{seen}\0");
     }
-    Ok(banquet_sdk_tools::private::replace(file, text.as_bytes())?)
+    Ok(banquet_system::private::replace(file, text.as_bytes())?)
 }
 
 /// What `sha256sum` says of the records of all `files` in their order, where none has changed.

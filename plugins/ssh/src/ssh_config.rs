@@ -4,8 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::expand_home;
-use banquet_sdk_tools::text;
+use banquet_system::files::expand_home;
+use banquet_system::text;
 
 /// What the configuration says of one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::expand_home;
-use banquet_sdk_tools::process;
+use banquet_system::files::expand_home;
+use banquet_system::process;
 
 use crate::config::{Config, HostKeys};
 use crate::credentials::{Credentials, agent_socket};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream};
-use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::powershell::{self, Input, Printed};
+use banquet_sdk_tools::shell::powershell::{self, Input, Printed};
+use banquet_system::cleanup;
 use russh::client::Msg;
 use russh::{Channel, ChannelMsg, ChannelReadHalf, ChannelWriteHalf};
 
@@ -98,7 +98,7 @@ pub(crate) async fn launch(
 
 /// Skips what the profile of the login shell prints.
 async fn process_id(read: &mut ChannelReadHalf) -> Option<u32> {
-    let mut lines = banquet_sdk_tools::process::LineSplitter::default();
+    let mut lines = banquet_system::process::LineSplitter::default();
     loop {
         if let ChannelMsg::Data { data } = read.wait().await?
             && let Some(id) = lines

@@ -6,7 +6,7 @@ use banquet_sdk::{
     Capabilities, Changes, Context, Driver, Error, Feature, Finding, LocalPath, Modules, Orphan,
     PluginInfo, Power, Result, Section, State, Status,
 };
-use banquet_sdk_tools::power_commands;
+use banquet_sdk_tools::provider::power_commands;
 use serde_json::{Map, Value, json};
 
 use crate::deployment::place::Place;

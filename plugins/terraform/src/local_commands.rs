@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result, State};
-use banquet_sdk_tools::process::PATH_PREFIX;
-use banquet_sdk_tools::{files, os, private, tool};
+use banquet_system::process::PATH_PREFIX;
+use banquet_system::{files, os, private};
 
 use crate::deployment::place::{self, Place};
 use crate::deployment::record::Record;
@@ -145,7 +145,7 @@ fn install_scripts(cx: &Context) -> std::io::Result<PathBuf> {
     private::directory(&directory.join("empty"))?;
     for name in client::PROGRAMS {
         let path = directory.join(name);
-        if tool::on_path(name).is_none() {
+        if os::on_path(name).is_none() {
             files::remove_if_exists(&path)?;
             continue;
         }

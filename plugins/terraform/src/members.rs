@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use banquet_sdk::{Context, Error, Result, State, lenient};
-use banquet_sdk_tools::files;
-use banquet_sdk_tools::power_commands::{MACHINE_ID, POWER};
+use banquet_sdk_tools::provider::power_commands::{MACHINE_ID, POWER};
+use banquet_system::files;
 use regex::Regex;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};

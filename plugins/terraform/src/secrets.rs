@@ -2,7 +2,7 @@
 //! of variables that the module declares `sensitive`.
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::{Map, Value};
 
 use crate::deployment::place::Place;

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Finding, LocalPath, PluginInfo, Power, Result};
-use banquet_sdk_tools::cloud::key::KeyType;
+use banquet_sdk_tools::provider::cloud::key::KeyType;
 use banquet_sdk_tools::settings::{check, seconds};
-use banquet_sdk_tools::{files, with_defaults};
+use banquet_sdk_tools::with_defaults;
+use banquet_system::files;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

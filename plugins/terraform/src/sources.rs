@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::text;
 use banquet_sdk_tools::tool::{file_name, list_directory};
+use banquet_system::text;
 
 /// Larger files are not read.
 const LARGEST_FILE: u64 = 4 << 20;

@@ -6,7 +6,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target, Transport,
 };
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use crate::NAME;
 use crate::deployment::no_workspace;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Result, Tests};
-use banquet_sdk_tools::lookup::{hidden_in, named, tests_in};
 use banquet_sdk_tools::tool::file_name;
+use banquet_sdk_tools::tool::lookup::{hidden_in, named, tests_in};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::{ContainerTarget, Context, Error, Result, SshTarget, Target, WinrmTarget};
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::os;
 use banquet_sdk_tools::tool::Stage;
+use banquet_system::encoding::url_component;
+use banquet_system::os;
 
 /// Answers ssh's questions from the environment, so that no secret is an argument.
 const ASKPASS: &str = r#"#!/bin/sh

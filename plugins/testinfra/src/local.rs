@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Finding, Result, State, Stdin, Target, TestCase};
-use banquet_sdk_tools::os;
+use banquet_sdk_tools::cases;
+use banquet_sdk_tools::shell::script;
 use banquet_sdk_tools::skeleton::Verification;
 use banquet_sdk_tools::tool::{self, Stage};
-use banquet_sdk_tools::{cases, process, script};
+use banquet_system::{os, process};
 use serde_json::json;
 
 use crate::config::{Config, INSTALL, ignored};

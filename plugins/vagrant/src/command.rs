@@ -4,8 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Output, Result, Stdin};
-use banquet_sdk_tools::files::expand_home;
-use banquet_sdk_tools::{os, process, tool};
+use banquet_system::files::expand_home;
+use banquet_system::{os, process};
 use tokio::process::Command;
 
 use crate::errors;
@@ -178,7 +178,7 @@ pub fn check_installed(settings: &Settings) -> Result<()> {
     let name = command.as_std().get_program().to_string_lossy();
     let is_relative_path =
         name.contains(std::path::is_separator) && Path::new(&*name).is_relative();
-    if is_relative_path || tool::on_path(&name).is_some() {
+    if is_relative_path || os::on_path(&name).is_some() {
         return Ok(());
     }
     let error = Error::unsupported(format!("start {name}: it is not installed"));

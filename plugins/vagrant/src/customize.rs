@@ -2,7 +2,7 @@
 
 use banquet_sdk::values::{SizeBase, parse_size};
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 use serde_json::{Map, Value, json};
 
 use crate::ruby::{is_word, literal, text};

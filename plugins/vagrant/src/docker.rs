@@ -5,7 +5,8 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, Identity, Result, Status};
-use banquet_sdk_tools::{process, removal};
+use banquet_sdk_tools::provider::removal;
+use banquet_system::process;
 use tokio::process::Command;
 
 use crate::network::Network;
@@ -199,7 +200,7 @@ pub async fn network(id: &str) -> Result<Option<Vec<String>>> {
     let pid = pid.trim();
     // An engine in a virtual machine has numbers of its own.
     let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).unwrap_or_default();
-    let reached = banquet_sdk_tools::os::is_root() && groups.contains(id);
+    let reached = banquet_system::os::is_root() && groups.contains(id);
     Ok(reached.then(|| {
         ["nsenter", "--target", pid, "--net", "--"]
             .map(String::from)

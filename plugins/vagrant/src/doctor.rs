@@ -1,7 +1,7 @@
 //! What `kitchen doctor` says: whether Vagrant and what the provider needs are there.
 
 use banquet_sdk::{Context, Finding, Result};
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use tokio::process::Command;
 
 use crate::settings::Settings;

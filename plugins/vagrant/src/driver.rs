@@ -1,14 +1,15 @@
 //! The driver: makes, switches and removes the machine of an instance.
 
 use banquet_macros::async_trait;
+use banquet_network::links;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, LocalPath, Network,
     Orphan, Peers, PluginInfo, Power, Result, Routes, Section, SnapshotControl, Snapshots, State,
     Status, WeakSetting,
 };
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::{links, weaker};
+use banquet_sdk_tools::settings::weaker;
+use banquet_system::os;
 use serde_json::{Map, Value};
 
 use crate::environment::Hold;

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files;
-use banquet_sdk_tools::os;
+use banquet_system::{files, os};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -197,7 +196,7 @@ fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
 
 /// Puts a file in its place, whole, for the user's eyes alone: it may hold secrets.
 fn write(path: &Path, bytes: &[u8]) -> Result<()> {
-    banquet_sdk_tools::private::replace(path, bytes)
+    banquet_system::private::replace(path, bytes)
         .map_err(|error| Error::machine(format!("write {}: {error}", path.display())))
 }
 

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::{files, versioned};
+use banquet_system::{files, versioned};
 use serde::{Deserialize, Serialize};
 
 use crate::environment::Environment;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use banquet_sdk::{Context, Error, Identity, Peer, Peers, Result};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use serde::{Deserialize, Serialize};
 
 use crate::labels;
@@ -232,7 +232,7 @@ mod tests {
     use crate::for_tests::{cx, in_cluster};
 
     fn routes(table: &str, is_busy: impl Fn(&str) -> bool) -> Vec<Route> {
-        let parsed = banquet_sdk_tools::procfs::parse_routes(table);
+        let parsed = banquet_system::procfs::parse_routes(table);
         let networks = parsed.map(|(interface, address, mask)| os::Network {
             interface: interface.into(),
             address,

@@ -1,7 +1,7 @@
 //! Values as Ruby writes them. Nothing in a text is code: no interpolation, no way out of quotes.
 
-use banquet_sdk_tools::ruby::Syntax;
-pub use banquet_sdk_tools::ruby::{is_word, quote as text};
+use banquet_sdk_tools::tool::ruby::Syntax;
+pub use banquet_sdk_tools::tool::ruby::{is_word, quote as text};
 use serde_json::{Map, Value};
 
 /// A text like `:nfs` is a symbol, as in YAML that Ruby reads.

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{self, List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::locate;
-use banquet_sdk_tools::peer_files::to_one_name;
+use banquet_sdk_tools::shell::peer_files::to_one_name;
+use banquet_system::files::locate;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Peers, Residue, Result, State};
-use banquet_sdk_tools::script;
+use banquet_sdk_tools::shell::script;
 use serde_json::Value;
 
 use crate::command::Vagrant;
@@ -259,7 +259,7 @@ impl<'a> Making<'a> {
         match command {
             Before::Shell(line) => {
                 let command = script::local_command(self.cx, line)?;
-                let status = banquet_sdk_tools::process::run(
+                let status = banquet_system::process::run(
                     command,
                     &banquet_sdk::Stdin::Empty,
                     &*self.cx.output,

@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, Result, lenient};
-use banquet_sdk_tools::login::has_multisuites;
-use banquet_sdk_tools::outside::{file, template};
-use banquet_sdk_tools::peer_files::is_one_name;
+use banquet_sdk_tools::shell::login::has_multisuites;
+use banquet_sdk_tools::shell::peer_files::is_one_name;
+use banquet_system::outside::{file, template};
 use handlebars::{Handlebars, handlebars_helper};
 use serde_json::{Map, Value, json};
 

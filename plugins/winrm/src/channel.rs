@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, WinrmTarget};
-use banquet_sdk_tools::http::{Bytes, Link, Request, Response, Tls, excerpt};
+use banquet_sdk_tools::provider::http::{Bytes, Link, Request, Response, Tls, excerpt};
 use base64::prelude::{BASE64_STANDARD, Engine};
 
 use crate::config::Config;

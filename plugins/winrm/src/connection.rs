@@ -8,7 +8,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::{
     Connection, Context, Error, ErrorKind, Exec, ExitStatus, Output, PortStream, Result, wording,
 };
-use banquet_sdk_tools::powershell::{self, Input, Launcher, Printed};
+use banquet_sdk_tools::shell::powershell::{self, Input, Launcher, Printed};
 use serde_json::json;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};

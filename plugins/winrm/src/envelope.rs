@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Stream};
-use banquet_sdk_tools::http::excerpt;
+use banquet_sdk_tools::provider::http::excerpt;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use roxmltree::Document;
 

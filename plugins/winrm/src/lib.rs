@@ -18,7 +18,7 @@ use banquet_sdk::{
     Connection, Context, Finding, LocalPath, LoginCommand, PluginInfo, Result, State, Target,
     Transport, WeakSetting,
 };
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
 
 use config::Config;
 use connection::WinrmConnection;

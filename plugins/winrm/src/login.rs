@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::{private, tool};
+use banquet_sdk_tools::tool;
+use banquet_system::{os, private};
 
 use crate::config::Config;
 
@@ -16,7 +17,7 @@ pub fn client() -> Result<PathBuf> {
     match std::env::consts::OS {
         "macos" => Ok("open".into()),
         "windows" => Ok("mstsc".into()),
-        _ => tool::on_path("xfreerdp3").map_or_else(
+        _ => os::on_path("xfreerdp3").map_or_else(
             || {
                 tool::needs(
                     "xfreerdp",

@@ -2,8 +2,8 @@
 //! forwarded port of the workstation. So a process on the machine relays the bytes.
 
 use banquet_sdk::{Error, Exec, PortStream, Result, Stream};
-use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::powershell::{self, Launcher};
+use banquet_sdk_tools::shell::powershell::{self, Launcher};
+use banquet_system::cleanup;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::mpsc;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, WinrmTarget};
-use banquet_sdk_tools::http::Tls;
+use banquet_sdk_tools::provider::http::Tls;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 

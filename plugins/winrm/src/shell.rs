@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ExitStatus, Stream};
-use banquet_sdk_tools::powershell::{self, Input, Printed};
-use banquet_sdk_tools::{cleanup, private};
+use banquet_sdk_tools::shell::powershell::{self, Input, Printed};
+use banquet_system::{cleanup, private};
 use tokio::time::{sleep, timeout};
 
 use crate::envelope::{Answer, Failure, Request, TIMED_OUT};

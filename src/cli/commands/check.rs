@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use banquet_history::{ExportFormat, History, Isolation, Model, Operation, Reader, Verdict};
 use banquet_sdk::Stdin;
-use banquet_sdk_tools::process::{self, Collect};
-use banquet_sdk_tools::{escapes, text};
+use banquet_system::process::{self, Collect};
+use banquet_system::{escapes, text};
 use clap::{Args, ValueHint};
 
 use crate::cli::args::duration;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use banquet_core::inspect::{KINDS_BY_NAME, class_name};
 use banquet_core::matrix::Instance;
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use clap::Args;
 use serde_json::{Map, Value, json};
 

@@ -7,9 +7,10 @@ use std::sync::{Arc, OnceLock};
 use banquet_core::inspect::Machine;
 use banquet_core::matrix::Instance;
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
-use banquet_sdk_tools::os::terminal::Signals;
-use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::{Seams, first_line, no_proxy};
+use banquet_sdk_tools::shell::first_line;
+use banquet_sdk_tools::shell::script::Host;
+use banquet_system::os::terminal::Signals;
+use banquet_system::{Seams, no_proxy};
 use clap::Args;
 use tokio_util::sync::CancellationToken;
 
@@ -126,7 +127,8 @@ impl Group<'_> {
         let output = Printed::new(machine.instance, self.cluster);
         let line = Host::instance(&context).prepare(command);
         let line = line.map_err(|error| machine.name_in(error))?;
-        let mut exec = banquet_sdk_tools::login::exec(&context, line).env(&context.environment);
+        let mut exec =
+            banquet_sdk_tools::shell::login::exec(&context, line).env(&context.environment);
         exec.environment.share(self.peers.clone());
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.

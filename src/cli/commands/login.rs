@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_core::matrix::{Instance, Kind, Selection};
-use banquet_sdk_tools::os::terminal::hand_over;
+use banquet_system::os::terminal::hand_over;
 
 use crate::cli::args;
 use crate::cli::error::CliError;

@@ -10,7 +10,7 @@ use banquet_core::matrix::pattern::regex;
 use banquet_core::matrix::{Instance, SelectError};
 use banquet_core::record::growing::Growing;
 use banquet_core::record::parts::{self, Joined, Part};
-use banquet_sdk_tools::files::with_extension;
+use banquet_system::files::with_extension;
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;

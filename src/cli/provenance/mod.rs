@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_core::config::Config;
 use banquet_core::record::Provenance;
-use banquet_sdk_tools::{process, text};
+use banquet_system::{process, text};
 
 use self::agent_settings::find_other_changes;
 use super::runtime::runtime;

@@ -2,7 +2,7 @@
 
 use std::io::{IsTerminal, Read, stdin};
 
-use banquet_sdk_tools::os::terminal::InputMode;
+use banquet_system::os::terminal::InputMode;
 use tokio::sync::oneshot;
 
 pub struct Keys {

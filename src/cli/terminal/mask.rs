@@ -4,7 +4,7 @@
 use std::io::{self, Write};
 use std::sync::OnceLock;
 
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use serde_json::Value;
 
 use super::streams;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use banquet_core::config;
 use banquet_core::run::{Cause, Event};
-use banquet_sdk_tools::os::terminal::{InputMode, are_streams_separate};
+use banquet_system::os::terminal::{InputMode, are_streams_separate};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::MissedTickBehavior;

@@ -22,7 +22,7 @@ pub enum Ci {
 }
 
 static SERVER: OnceLock<Server> = OnceLock::new();
-static HAS_ESCAPES: LazyLock<bool> = LazyLock::new(banquet_sdk_tools::os::terminal::prepare);
+static HAS_ESCAPES: LazyLock<bool> = LazyLock::new(banquet_system::os::terminal::prepare);
 
 /// Sets up the console. Call it before anything is printed or started.
 pub fn prepare() {

@@ -23,7 +23,7 @@ pub fn relative_path(file: &str, base: &Path) -> String {
         .count();
     let up = base.components().skip(common).map(|_| Component::ParentDir);
     let path: PathBuf = up.chain(file.components().skip(common)).collect();
-    banquet_sdk_tools::os::slashed(&path)
+    banquet_system::os::slashed(&path)
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub enum Format {
 /// is taken away, so that it is not taken for this one's.
 pub fn prepare(path: &Path) -> io::Result<()> {
     beside(path)?;
-    banquet_sdk_tools::files::remove_if_exists(path)
+    banquet_system::files::remove_if_exists(path)
 }
 
 /// Puts a file at `path`, whole or not at all.
@@ -60,7 +60,7 @@ fn beside(path: &Path) -> io::Result<NamedTempFile> {
         return Err(io::Error::from(io::ErrorKind::IsADirectory));
     }
     // Temporary files are private; a report that somebody asks for is as the umask says.
-    banquet_sdk_tools::os::ordinary_tempfile(directory)
+    banquet_system::os::ordinary_tempfile(directory)
 }
 
 impl Replay {
@@ -71,7 +71,7 @@ impl Replay {
         self.link_base = match file.and_then(Path::parent) {
             _ if format == Format::Junit => links::workspace_root(&project),
             Some(directory) => {
-                banquet_sdk_tools::os::real_path(&project.join(directory)).unwrap_or(project)
+                banquet_system::os::real_path(&project.join(directory)).unwrap_or(project)
             }
             None => project,
         };

@@ -8,8 +8,8 @@ pub use banquet_core::verdict::text::{
     AS_EXPECTED, count_of, doing, left_out, named, path, reused,
 };
 use banquet_sdk::names::is_harmful;
-use banquet_sdk_tools::escapes::{self, Piece};
-pub use banquet_sdk_tools::text::capitalize as capital;
+use banquet_system::escapes::{self, Piece};
+pub use banquet_system::text::capitalize as capital;
 
 /// Characters that a terminal accepts, but XML and HTML do not.
 pub const NOT_IN_MARKUP: [char; 2] = ['\u{fffe}', '\u{ffff}'];

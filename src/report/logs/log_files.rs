@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_core::hashing::FastMap;
 use banquet_core::record::parts::{self, Part};
-use banquet_sdk_tools::private;
+use banquet_system::private;
 
 /// Bytes that wait for one file, and for all of them.
 const WAITING: usize = 64 << 10;
@@ -206,7 +206,7 @@ impl LogFiles {
 
 /// A quarter of the files that the system lets this process open, within reason.
 fn most_open() -> usize {
-    let allowed = banquet_sdk_tools::os::open_files_limit();
+    let allowed = banquet_system::os::open_files_limit();
     let ours = allowed.map_or(OPEN, |allowed| {
         usize::try_from(allowed / OURS).unwrap_or(OPEN)
     });

@@ -14,7 +14,7 @@ use std::path::Path;
 use banquet_core::hashing::{FastMap, FastSet};
 use banquet_core::record::late_secrets::mask_log;
 use banquet_core::run::{Event, EventKind};
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use jiff::{SignedDuration, Timestamp};
 
 use super::lines::line::{Kind, Level, Line};

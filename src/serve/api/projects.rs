@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, Uri};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -9,7 +9,7 @@ use axum::extract::{Request, State};
 use axum::http::{Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use banquet_sdk_tools::encoding::percent_decode;
+use banquet_system::encoding::percent_decode;
 use http_body_util::BodyExt;
 use serde::de::IgnoredAny;
 

@@ -8,7 +8,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use banquet_core::event::Decision;
 use banquet_core::record::{Inbox, StopRequest};
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

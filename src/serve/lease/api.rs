@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use axum::http::{Method, Request, StatusCode, Uri, header};
-use banquet_sdk_tools::http::{Link, Tls, excerpt};
+use banquet_sdk_tools::provider::http::{Link, Tls, excerpt};
 use serde_json::Value;
 
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use banquet_core::state::unique_id;
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use jiff::Timestamp;
 use serde_json::Value;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};

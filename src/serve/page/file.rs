@@ -1,6 +1,6 @@
 //! The view of a collected file or directory.
 
-use banquet_sdk_tools::encoding::url_component;
+use banquet_system::encoding::url_component;
 use maud::{Markup, html};
 
 use super::labels::short;

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::{os, private};
+use banquet_system::{os, private};
 
 use crate::serve::error::StartError;
 use crate::serve::settings::{ProjectSettings, Settings};

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::process::{self, Ends, Started};
+use banquet_system::process::{self, Ends, Started};
 use serde::de::DeserializeOwned;
 use tokio::process::Command;
 

@@ -9,7 +9,7 @@ use std::sync::Mutex;
 use axum::http::StatusCode;
 use banquet_core::state::Format;
 use banquet_sdk::names::RunId;
-use banquet_sdk_tools::{files, private};
+use banquet_system::{files, private};
 use jiff::Timestamp;
 use tokio::sync::watch;
 

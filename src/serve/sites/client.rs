@@ -9,8 +9,8 @@ use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri, header};
 use banquet_sdk::ErrorKind;
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::Secrets;
-use banquet_sdk_tools::http::{Link, StreamedBody, Tls};
+use banquet_sdk_tools::provider::http::{Link, StreamedBody, Tls};
+use banquet_system::Secrets;
 use serde::de::DeserializeOwned;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderValue, Response, StatusCode, header};
 use banquet_core::state::unique_id;
-use banquet_sdk_tools::encoding::url_component;
+use banquet_system::encoding::url_component;
 use serde::de::IgnoredAny;
 use tokio::time::{Instant, sleep};
 

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use banquet_core::{record, timeline};
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::{private, tasks};
+use banquet_system::scratch::Scratch;
+use banquet_system::{private, tasks};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::watch;

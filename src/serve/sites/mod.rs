@@ -15,9 +15,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::tasks::join_all;
-use banquet_sdk_tools::{files, scratch};
+use banquet_system::encoding::url_component;
+use banquet_system::tasks::join_all;
+use banquet_system::{files, scratch};
 use tokio::sync::{Semaphore, watch};
 
 use super::connections::MOST_STREAMS;

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk_tools::encoding::{url_component, url_path};
+use banquet_system::encoding::{url_component, url_path};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

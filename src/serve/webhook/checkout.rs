@@ -4,9 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
 
-use banquet_sdk_tools::files::if_exists;
-use banquet_sdk_tools::tasks::spawn_blocking;
-use banquet_sdk_tools::{os, private};
+use banquet_system::files::if_exists;
+use banquet_system::tasks::spawn_blocking;
+use banquet_system::{os, private};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use jiff::SignedDuration;

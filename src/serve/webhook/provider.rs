@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode};
-use banquet_sdk_tools::encoding::url_component;
-use banquet_sdk_tools::http::{self, Link, Tls, Uri};
+use banquet_sdk_tools::provider::http::{self, Link, Tls, Uri};
+use banquet_system::encoding::url_component;
 use jiff::Timestamp;
 use serde_json::json;
 

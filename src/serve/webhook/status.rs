@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use banquet_core::verdict::text::count_of;
-use banquet_sdk_tools::http::Tls;
+use banquet_sdk_tools::provider::http::Tls;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

@@ -1,6 +1,6 @@
 //! The files, variables, images and hooks that Compose would choose.
 
-use banquet_sdk_tools::dotenv;
+use banquet_system::dotenv;
 use serde_json::Value;
 
 use super::{assert_nothing_is_left, compose, with_keys};

@@ -104,10 +104,10 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
         listen("b"),
         reach("a", "b", true),
         rules(0),
-        step(&banquet_sdk_tools::links::script(&cut)),
+        step(&banquet_network::links::script(&cut)),
         rules(1),
         reach("a", "b", false),
-        step(&banquet_sdk_tools::links::script(
+        step(&banquet_network::links::script(
             &banquet_sdk::Links::default(),
         )),
         rules(0),

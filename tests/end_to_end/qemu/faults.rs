@@ -4,8 +4,8 @@ use std::io::Write;
 use std::net::{IpAddr, TcpListener};
 use std::time::Duration;
 
+use banquet_network::links;
 use banquet_sdk::{Delay, Filter, Links};
-use banquet_sdk_tools::links;
 use banquet_test_kit::repository;
 use serde_json::json;
 

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
+use banquet_system::outside::archive::{Rules, unpack_all};
 use proptest::prelude::*;
 use tar::{EntryType, Header};
 

@@ -24,7 +24,7 @@ fn unsafe_stays_in_one_place_of_a_crate_each_with_its_reason() {
                         let reasons = text.matches("// SAFETY: ").count();
                         assert_eq!(blocks, reasons, "reasons in {}", path.display());
                         // The system calls of three systems do not fit into one file.
-                        let system = root.join("crates/sdk-tools/src/os");
+                        let system = root.join("crates/system/src/os");
                         let place = if path.starts_with(&system) {
                             system
                         } else {

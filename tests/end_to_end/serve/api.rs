@@ -149,7 +149,7 @@ fn runs_of_earlier_releases_are_listed_and_streamed() {
     for release in ["20f5c1f", "f80f04d"] {
         let project = shop("converge db");
         let directory = repository().join("tests/releases").join(release);
-        let stored = banquet_sdk_tools::files::walk(&directory, |_| true);
+        let stored = banquet_system::files::walk(&directory, |_| true);
         let record = stored
             .flatten()
             .find(|it| it.file_name() == "events.ndjson")

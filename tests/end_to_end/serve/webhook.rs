@@ -1,6 +1,6 @@
 //! Webhooks, with a local git repository and a scripted server in place of GitHub and GitLab.
 
-use banquet_sdk_tools::encoding::url_component;
+use banquet_system::encoding::url_component;
 use banquet_test_kit::needs;
 use serde_json::json;
 

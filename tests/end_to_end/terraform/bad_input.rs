@@ -30,7 +30,7 @@ fn tofu_is_used_if_there_is_no_terraform() {
     let path = project.path().join("home/bin");
     std::fs::create_dir(&path).unwrap();
     for name in ["tofu", "sh", "mkdir", "rm", "sleep", "grep"] {
-        let program = banquet_sdk_tools::tool::on_path(name).unwrap();
+        let program = banquet_system::os::on_path(name).unwrap();
         std::os::unix::fs::symlink(program, path.join(name)).unwrap();
     }
     let project = project

@@ -92,7 +92,7 @@ fn a_step_must_choose_among_several_deployments_of_one_module() {
 #[needs("opentofu")]
 #[test]
 fn a_call_by_the_full_path_cannot_destroy_the_default_workspace() {
-    let tool = banquet_sdk_tools::tool::on_path("tofu").unwrap();
+    let tool = banquet_system::os::on_path("tofu").unwrap();
     let hooks = format!(
         "lifecycle: {{pre_create: [{} -chdir=module destroy -auto-approve]}}",
         tool.display()

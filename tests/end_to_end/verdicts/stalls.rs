@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
 
-use banquet_sdk_tools::procfs::{process_ids, stat_of};
+use banquet_system::procfs::{process_ids, stat_of};
 use banquet_test_kit::find_processes;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use banquet_proxy::Proxy;
 use banquet_sdk::{Context, Identity, State, Transport};
 use banquet_sdk_testing::{Subject, settings};
-use banquet_sdk_tools::cleanup::complete;
+use banquet_system::cleanup::complete;
 use banquet_test_kit::stand_ins::windows::{StandIn, python};
 use banquet_winrm::Winrm;
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! PowerShell on the workstation, which the transport `exec` uses on Windows.
 
 use banquet_sdk::Exec;
-use banquet_sdk_tools::powershell::{self, Local};
-use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::shell::powershell::{self, Local};
+use banquet_system::process::Collect;
 use banquet_test_kit::needs;
 
 #[needs("winrm")]

@@ -1,6 +1,6 @@
 //! Commands that need no machine.
 
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use serde_json::{Value, json};
 
 use crate::support::{Project, assert_has};

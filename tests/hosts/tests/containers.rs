@@ -48,7 +48,7 @@ fn downloaded_files_keep_their_contents_whatever_their_names() {
                  {step: fetch app, path: /out}";
     let project = pair(&engine, steps);
     project.kitchen(&["test"], 0);
-    let files = banquet_sdk_tools::files::walk(project.path(), |_| true).map(Result::unwrap);
+    let files = banquet_system::files::walk(project.path(), |_| true).map(Result::unwrap);
     let files = files.filter(|it| it.path().parent().unwrap().ends_with("out"));
     let mut contents: Vec<_> = files
         .map(|it| std::fs::read_to_string(it.path()).unwrap())
@@ -116,7 +116,7 @@ fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
         ("data/bin/tool", 0o755),
         ("data/site.conf", 0o644),
     ] {
-        banquet_sdk_tools::os::set_mode(&project.path().join(name), mode).unwrap();
+        banquet_system::os::set_mode(&project.path().join(name), mode).unwrap();
     }
     let output = project.kitchen(&["converge"], 0);
     for line in ["run by ", "bin 755", "bin/tool 755", "site.conf 644"] {

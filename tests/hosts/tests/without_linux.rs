@@ -1,6 +1,6 @@
 //! What differs on macOS and Windows.
 
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use crate::support::{Project, assert_has};
 

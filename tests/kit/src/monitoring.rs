@@ -60,7 +60,7 @@ impl<'a, D: Driver> Monitored<'a, D> {
         let Machine {
             driver, cx, state, ..
         } = &mut self.machine;
-        let result = banquet_sdk_tools::links::set(*driver, cx, state, links, &[]).await;
+        let result = banquet_network::links::set(*driver, cx, state, links, &[]).await;
         result.unwrap();
     }
 }

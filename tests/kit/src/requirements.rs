@@ -84,7 +84,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
 }
 
 fn check_program(name: &str) -> Result<(), String> {
-    match banquet_sdk_tools::tool::on_path(name) {
+    match banquet_system::os::on_path(name) {
         Some(_) => Ok(()),
         None => Err(format!("there is no `{name}` on the PATH")),
     }

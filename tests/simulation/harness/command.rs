@@ -17,7 +17,7 @@ use banquet_core::run::{self, Approver, CheckCoverage, Control, EventKind, RunHa
 use banquet_core::verdict::stored;
 use banquet_core::{Environment, Session, SessionOptions};
 use banquet_sdk::{Output, async_trait};
-use banquet_sdk_tools::cleanup;
+use banquet_system::cleanup;
 use clap::Parser;
 use jiff::Timestamp;
 use kitchen::cli::Exit;

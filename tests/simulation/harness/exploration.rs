@@ -7,7 +7,7 @@ use banquet_core::record::Keep;
 use banquet_core::state::unique_id;
 use banquet_core::{Session, SessionOptions};
 use banquet_sdk::names::RunId;
-use banquet_sdk_tools::cleanup;
+use banquet_system::cleanup;
 
 use super::command::DEADLINE;
 

@@ -114,7 +114,7 @@ impl Driver for Machines {
         state.set("address", self.address_of(cx).to_string());
         state.set("host_name", cx.identity.instance.as_str());
         if cx.config::<Settings>()?.unprepared {
-            state.set(banquet_sdk_tools::login::NOT_PREPARED, "no packages");
+            state.set(banquet_sdk_tools::shell::login::NOT_PREPARED, "no packages");
         }
         if self.status(cx, state).await? == Status::Absent {
             self.change(cx, "create", reset_machine).await;

@@ -1,7 +1,7 @@
 //! The key `based_on`: a file that continues one cluster of another file. The matrix then drops the
 //! other clusters, and the steps that the key leaves out.
 
-use banquet_sdk_tools::compose::NAME as COMPOSE;
+use banquet_stack::compose::NAME as COMPOSE;
 
 use super::files::{self, Files};
 use super::layers::Layers;

@@ -2,8 +2,8 @@
 //! the role `web`.
 
 use banquet_sdk::values::parse_integer;
-use banquet_sdk_tools::compose;
-use banquet_sdk_tools::text::unquoted;
+use banquet_stack::compose;
+use banquet_system::text::unquoted;
 use serde_json::json;
 
 use super::generated::{extend_list, insert};

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use banquet_sdk_tools::outside::file;
-use banquet_sdk_tools::text::{self, InvalidText};
+use banquet_system::outside::file;
+use banquet_system::text::{self, InvalidText};
 
 use super::near_names;
 use super::options::LoadOptions;
@@ -63,7 +63,7 @@ pub fn unread(files: &Files, options: &LoadOptions) -> Vec<Problem> {
         Some(files.project.clone()).filter(|_| options.project.is_none()),
         local.filter(|_| options.local.is_none()),
     ];
-    let shown = |path: &Path| banquet_sdk_tools::lookup::shown(path, &options.root);
+    let shown = |path: &Path| banquet_sdk_tools::tool::lookup::shown(path, &options.root);
     let mut warnings = Vec::new();
     for expected in expected.iter().flatten() {
         let help = if expected.exists() {
@@ -203,7 +203,7 @@ fn undecodable(path: &Path, root: &Path, bytes: &[u8], invalid: &InvalidText) ->
 }
 
 fn init_option(root: &Path) -> &'static str {
-    if banquet_sdk_tools::compose::Project::default()
+    if banquet_stack::compose::Project::default()
         .find_files(root)
         .is_empty()
     {

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use banquet_sdk::{Origin, wording};
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use banquet_yaml::characters;
 use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanContents};
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_sdk::releases::Release;
-use banquet_sdk_tools::compose::NAME as COMPOSE;
+use banquet_stack::compose::NAME as COMPOSE;
 use serde_json::{Value as Json, json};
 
 use super::based_on;

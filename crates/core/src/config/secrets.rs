@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk_tools::Gather;
+use banquet_system::Gather;
 use serde_json::Value;
 
 use super::loaded::Config;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 
 use super::loaded::Config;
 use super::node::Node;

@@ -34,7 +34,7 @@ impl Source {
     pub fn new(path: &Path, root: &Path, text: String) -> Arc<Self> {
         Arc::new(Self {
             path: Arc::new(path.to_path_buf()),
-            shown: banquet_sdk_tools::lookup::shown(path, root),
+            shown: banquet_sdk_tools::tool::lookup::shown(path, root),
             text,
             lines: Vec::new(),
             printed: String::new(),

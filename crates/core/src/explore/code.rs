@@ -6,8 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::releases::Release;
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::release::{Code, CodeReader};
+use banquet_stack::release::{Code, CodeReader};
+use banquet_system::os;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use serde::{Deserialize, Serialize};
 
 use crate::event::{Cause, Failure};
@@ -285,7 +285,7 @@ impl Exploration {
     }
 
     /// Names stay, because they identify members and files.
-    pub(super) fn mask(&mut self, secrets: &banquet_sdk_tools::Secrets) {
+    pub(super) fn mask(&mut self, secrets: &banquet_system::Secrets) {
         let findings = self
             .findings
             .iter_mut()

@@ -4,12 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::releases::WORKING_TREE;
-use banquet_sdk_tools::Gather;
-use banquet_sdk_tools::compose::{
-    Outline, Project, ProjectRelease, hash_known_inputs, read_outline,
-};
-use banquet_sdk_tools::os::ports::is_privileged;
-use banquet_sdk_tools::{os, tool};
+use banquet_stack::compose::{Outline, Project, ProjectRelease, hash_known_inputs, read_outline};
+use banquet_system::os::ports::is_privileged;
+use banquet_system::{Gather, os};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -444,7 +441,7 @@ fn request_command(url: &str, is_local: bool) -> Result<String, Problem> {
         return Err(Problem::error(format!("`{url}` is not a URL"))
             .help("Write it like http://localhost:8080/orders."));
     }
-    if is_local && tool::on_path("curl").is_none() {
+    if is_local && os::on_path("curl").is_none() {
         return Err(Problem::error("`url` needs curl, which is not installed")
             .help("Install it, or give a command with `--check`."));
     }

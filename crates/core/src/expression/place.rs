@@ -1,7 +1,7 @@
 //! Where an expression stands in the file of its value.
 
 use banquet_sdk::Origin;
-use banquet_sdk_tools::text::from_bytes;
+use banquet_system::text::from_bytes;
 
 /// Line and column of `expression` itself, which stands in the value at `value` or behind it; those
 /// of the value where the file does not have it as it is (templates, joined lines).

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Finding, Output, Result};
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
 use serde::Serialize;
 
 use super::machine::Machine;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -243,7 +243,7 @@ impl<'a> Lister<'a> {
 pub fn class_name(plugin: &str) -> String {
     plugin
         .split('_')
-        .map(banquet_sdk_tools::text::capitalize)
+        .map(banquet_system::text::capitalize)
         .collect()
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Context, Error, MemoryStore, Result, State};
-use banquet_sdk_tools::Gather;
+use banquet_system::Gather;
 use serde_json::Value;
 use tokio::time::Instant;
 

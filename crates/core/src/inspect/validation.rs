@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use banquet_sdk_tools::Gather;
+use banquet_system::Gather;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 

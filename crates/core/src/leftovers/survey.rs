@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Driver, Error, ErrorKind, Identity, Orphan, Section};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

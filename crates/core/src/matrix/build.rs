@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use banquet_sdk_tools::os::file_name_key;
-use banquet_sdk_tools::{compose, text};
+use banquet_stack::compose;
+use banquet_system::os::file_name_key;
+use banquet_system::text;
 
 use super::keeping::Keeping;
 use super::names::{filter, joined, name_span};

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use banquet_sdk::values::{ParseError, parse_duration};
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 
 use crate::config::{Config, Problem, Problems};
 use crate::matrix::model::time_limit::TimeLimit;

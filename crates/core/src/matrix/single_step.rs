@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::Value;
 
 use super::limits;

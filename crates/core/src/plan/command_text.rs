@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use banquet_sdk::{Placement, Shell};
-use banquet_sdk_tools::os::IS_WINDOWS;
-use banquet_sdk_tools::script::{SimpleCommand, simple_commands};
 use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::script::{SimpleCommand, simple_commands};
+use banquet_system::os::IS_WINDOWS;
 use regex::Regex;
 
 use crate::expression::{OUTPUTS, ROOTS};

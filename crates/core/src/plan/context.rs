@@ -7,10 +7,10 @@ use banquet_sdk::{
     Context, Discard, Environment, Identity, Mask, Output, Peers, Platform, Plugins, Section,
     Target,
 };
-use banquet_sdk_tools::Secrets;
-use banquet_sdk_tools::login::MULTISUITES_VARIABLE;
-use banquet_sdk_tools::lookup::BASE_SUITE_VARIABLE;
 use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::login::MULTISUITES_VARIABLE;
+use banquet_sdk_tools::tool::lookup::BASE_SUITE_VARIABLE;
+use banquet_system::Secrets;
 use tokio_util::sync::CancellationToken;
 
 use crate::matrix::{Instance, Kind};

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use banquet_sdk::Tests;
-use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, shown};
+use banquet_sdk_tools::tool::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, shown};
 
 use super::context;
 use super::planner::Planner;

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use banquet_sdk::Section;
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use serde_json::Value;
 
 use super::request::{Command, DestroyPolicy};

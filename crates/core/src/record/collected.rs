@@ -6,9 +6,8 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::{remove_if_exists, walk};
-use banquet_sdk_tools::text;
-use banquet_sdk_tools::{FileMasker, Secrets, os, private};
+use banquet_system::files::{remove_if_exists, walk};
+use banquet_system::{FileMasker, Secrets, os, private, text};
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 
 use super::reader::{first, is_legacy};
 use super::{parts, printed};

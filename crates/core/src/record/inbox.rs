@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::create_new;
+use banquet_system::files::create_new;
 
 use crate::event::Decision;
 

@@ -5,8 +5,8 @@ use std::fs;
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::Path;
 
-use banquet_sdk_tools::files::if_exists;
-use banquet_sdk_tools::{Secrets, private};
+use banquet_system::files::if_exists;
+use banquet_system::{Secrets, private};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;

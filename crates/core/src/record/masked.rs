@@ -7,8 +7,8 @@ use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::{if_exists, walk};
-use banquet_sdk_tools::{Secrets, os, private, text};
+use banquet_system::files::{if_exists, walk};
+use banquet_system::{Secrets, os, private, text};
 
 /// The size limit of a copy, in bytes. The copy of a longer file has its end.
 const LONGEST_COPY: u64 = 16 << 20;

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::io::{self, Write};
 
 use banquet_sdk::Stream;
-use banquet_sdk_tools::escapes::is_printable_ascii;
+use banquet_system::escapes::is_printable_ascii;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 

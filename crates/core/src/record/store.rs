@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use banquet_sdk::names::RunId;
-use banquet_sdk_tools::files::walk;
-use banquet_sdk_tools::private;
+use banquet_system::files::walk;
+use banquet_system::private;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
@@ -238,7 +238,7 @@ impl Entry {
     /// Whether a process writes it now.
     pub fn is_open(&self) -> bool {
         let locked =
-            File::open(self.events()).map(|file| banquet_sdk_tools::os::try_lock_shared(&file));
+            File::open(self.events()).map(|file| banquet_system::os::try_lock_shared(&file));
         matches!(locked, Ok(Err(TryLockError::WouldBlock)))
     }
 

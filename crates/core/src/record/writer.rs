@@ -4,7 +4,7 @@ use std::fs::{File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use jiff::{SignedDuration, Timestamp};
 
 use super::joined::Joined;
@@ -43,7 +43,7 @@ impl Writer {
     pub(super) fn begin(dir: &Path, header: &Header, room: u64) -> io::Result<Self> {
         private::directory(dir)?;
         let file = private::create(&dir.join(EVENTS))?;
-        match banquet_sdk_tools::os::try_lock(&file) {
+        match banquet_system::os::try_lock(&file) {
             // Where files cannot be locked, a record can still be written.
             Ok(()) | Err(TryLockError::Error(_)) => {}
             Err(TryLockError::WouldBlock) => {

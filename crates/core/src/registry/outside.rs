@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::Error;
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::tool::is_executable;
 use banquet_sdk_wire::Plugin;
 use banquet_sdk_wire::message::PluginKind;
+use banquet_system::os::{self, is_executable};
 
 use super::handshakes::Handshakes;
 use crate::matrix::Kind;

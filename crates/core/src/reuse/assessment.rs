@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::lookup::shown;
+use banquet_sdk_tools::tool::lookup::shown;
 use jiff::Timestamp;
 
 use super::failed::FailedRun;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use serde::{Deserialize, Serialize};
 
 use super::inputs::Inputs;

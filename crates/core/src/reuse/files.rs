@@ -1,6 +1,5 @@
 //! Hashes of files and directories. Only content decides: a time says no more than when to read again.
 
-use banquet_sdk_tools::os;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
@@ -8,6 +7,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use banquet_system::os;
 use regex::bytes::Regex;
 
 /// Code that has one of these words may store the address of a machine.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Reads, Result, Section};
-use banquet_sdk_tools::lookup::{look_up, shown};
+use banquet_sdk_tools::tool::lookup::{look_up, shown};
 use banquet_sdk_tools::{settings, tool};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

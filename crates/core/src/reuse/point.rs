@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::TestCase;
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::private;
+use banquet_system::files::remove_if_exists;
+use banquet_system::private;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use banquet_erb::Environment;
 use banquet_sdk::names::RunId;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use tokio_util::sync::CancellationToken;
 
 use super::control::Control;

@@ -6,8 +6,8 @@ use std::io::BufReader;
 use std::path::Path;
 
 use banquet_sdk::{DiskAction, Error, ErrorKind, Result};
-use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
-use banquet_sdk_tools::scratch::Scratch;
+use banquet_system::outside::archive::{Rules, unpack_all};
+use banquet_system::scratch::Scratch;
 
 use super::manifest::{MANIFEST, Snapshot};
 use super::store::Store;

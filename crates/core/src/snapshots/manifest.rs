@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use banquet_sdk::names::InstanceName;
 use banquet_sdk::{Disk, Error, ErrorKind, Peer, Result};
-use banquet_sdk_tools::{outside, private};
+use banquet_system::{outside, private};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use banquet_yaml::generated::{self, append_entry};
 use serde_json::{Map, Value};
 

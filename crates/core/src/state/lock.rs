@@ -6,9 +6,9 @@ use std::io::{ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::os::{self, has_ended};
-use banquet_sdk_tools::outside::file::{open, regular};
-use banquet_sdk_tools::private;
+use banquet_system::os::{self, has_ended};
+use banquet_system::outside::file::{open, regular};
+use banquet_system::private;
 
 use super::{Error, Holder};
 

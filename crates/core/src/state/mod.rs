@@ -28,10 +28,9 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 
-use banquet_sdk_tools::files::{if_exists, remove_if_exists};
-use banquet_sdk_tools::{private, scratch};
-
-use banquet_sdk_tools::outside::file as outside;
+use banquet_system::files::{if_exists, remove_if_exists};
+use banquet_system::outside::file as outside;
+use banquet_system::{private, scratch};
 
 /// Largest file, in bytes: a record of a cluster with thousands of steps has some MiB.
 const LARGEST: u64 = 256 << 20;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use super::{ClusterRecord, Error, Format};
 
@@ -52,7 +52,7 @@ impl Project {
     /// Keeps its name for when the workstation's changes. That it cannot stops nobody.
     pub(crate) fn keep(&self) {
         // An earlier release or Test Kitchen may have made the directory.
-        banquet_sdk_tools::private::hide_from_git(&self.kitchen());
+        banquet_system::private::hide_from_git(&self.kitchen());
         let Ok(root) = self.root.canonicalize() else {
             return;
         };

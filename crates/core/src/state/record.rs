@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize};
 

@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use banquet_sdk_tools::{Secrets, private};
+use banquet_system::{Secrets, private};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -156,7 +156,7 @@ impl Timeline {
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::Gather;
+    use banquet_system::Gather;
 
     use super::*;
 

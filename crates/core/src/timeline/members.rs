@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+pub(crate) use banquet_network::monitor::FIRST_EPHEMERAL_PORT;
 use banquet_sdk::Status;
 use banquet_sdk::monitor::Ending;
-pub(crate) use banquet_sdk_tools::monitor::FIRST_EPHEMERAL_PORT;
 use serde::{Deserialize, Serialize};
 
 /// A change of a member, and its condition afterwards.

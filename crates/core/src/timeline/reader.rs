@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use serde::Deserialize;
 
 use super::entry::Entry;

@@ -36,9 +36,7 @@ impl Machine<'_> {
 
     pub(super) fn global(&mut self, name: &str) -> Eval {
         if name == "__FILE__" {
-            return Ok(Value::str(banquet_sdk_tools::os::slashed(
-                self.file.as_ref(),
-            )));
+            return Ok(Value::str(banquet_system::os::slashed(self.file.as_ref())));
         }
         if let Some(value) = find(&self.globals, name) {
             return Ok(value);

@@ -98,7 +98,7 @@ pub fn call(
         ("Time", "now") => Ok(Some(super::time::value((machine.environment.now)(), false))),
         ("Kernel", _) => super::kernel::call(machine, name, args, block, false).map(Some),
         ("SecureRandom", _) => random(machine, name, args),
-        ("Socket", "gethostname") => Ok(Some(Value::str(banquet_sdk_tools::os::host_name()))),
+        ("Socket", "gethostname") => Ok(Some(Value::str(banquet_system::os::host_name()))),
         ("Etc", "nprocessors") => Ok(Some(Value::len(
             std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
         ))),

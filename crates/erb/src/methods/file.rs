@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Component, Path};
 
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use super::super::machine::{Blk, Machine, Message};
 use super::super::stop::{Eval, MAX_TEXT, raise};

@@ -158,7 +158,7 @@ pub fn call(machine: &mut Machine, name: &str, args: &[Value], block: Blk, bare:
         }
         "__dir__" => {
             let file = std::path::Path::new(&machine.file);
-            Value::opt_str(file.parent().map(banquet_sdk_tools::os::slashed))
+            Value::opt_str(file.parent().map(banquet_system::os::slashed))
         }
         "block_given?" => Value::Bool(false),
         "loop" => loop {

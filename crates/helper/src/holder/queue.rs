@@ -14,7 +14,7 @@ use super::netlink::{self, BUFFER, NETFILTER};
 use crate::netlink::{ACKNOWLEDGE, find_attribute, messages};
 use crate::system::{AF_NETLINK, SOL_SOCKET, open_raw, set_option, wait_for_input};
 
-// `links::holders` of banquet-sdk-tools has the same three numbers.
+// `links::holders` of banquet-network has the same three numbers.
 const LANES: usize = 32;
 const LANE_DISTANCE: u16 = 0x100;
 const MARK_PREFIX: u32 = 0xba90_0000;

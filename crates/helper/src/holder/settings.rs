@@ -1,4 +1,4 @@
-//! Reads the name of a holder's chain, which `links::holders` of banquet-sdk-tools writes.
+//! Reads the name of a holder's chain, which `links::holders` of banquet-network writes.
 
 /// Times are in microseconds, and shares of the packets in millionths.
 #[derive(Clone, Copy)]

@@ -66,7 +66,7 @@ pub fn kept(text: String) -> Result<String> {
 
 /// Removes the report of an earlier run, which says nothing about this one; there need be none.
 pub fn forget(path: &Path) -> Result<()> {
-    crate::files::remove_if_exists(path).map_err(|error| {
+    banquet_system::files::remove_if_exists(path).map_err(|error| {
         Error::machine(format!("remove the old report {}: {error}", path.display()))
     })
 }
@@ -77,7 +77,8 @@ pub fn read(path: &Path) -> Result<String> {
     let failed = |error: &dyn std::fmt::Display| {
         Error::action(format!("read the report {}: {error}", path.display()))
     };
-    let bytes = crate::outside::file::read(path, LARGEST).map_err(|error| failed(&error))?;
+    let bytes =
+        banquet_system::outside::file::read(path, LARGEST).map_err(|error| failed(&error))?;
     let (text, ..) = declared_encoding(&bytes).unwrap_or(UTF_8).decode(&bytes);
     if text.contains('\0') {
         return Err(failed(

@@ -197,11 +197,11 @@ fn plan(line: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use banquet_system::process::LineSplitter;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
     use super::*;
-    use crate::process::LineSplitter;
 
     /// The cases of a command that prints `bytes`.
     fn from_output(bytes: &[u8], chunk_size: usize) -> Option<Vec<TestCase>> {
@@ -260,7 +260,7 @@ mod tests {
                 text.clone().into_bytes(),
             ] {
                 prop_assert_eq!(&from_output(&bytes, chunk_size).unwrap(), &clean);
-                prop_assert_eq!(&tap(&crate::text::from_bytes(&bytes)).unwrap(), &clean);
+                prop_assert_eq!(&tap(&banquet_system::text::from_bytes(&bytes)).unwrap(), &clean);
             }
             let ascii = text.replace(|it: char| !it.is_ascii(), "x");
             let unmarked: Vec<u8> = ascii.encode_utf16().flat_map(u16::to_le_bytes).collect();

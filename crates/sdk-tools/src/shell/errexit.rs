@@ -1,11 +1,11 @@
 //! Makes a user's command stop at its first failure, in a multisuite and in a gate.
 
 use banquet_sdk::{Environment, Shell};
+use banquet_system::process::unlisted::{RUN, VARIABLE};
 use shell_words::quote;
 
-use super::unlisted::{RUN, VARIABLE};
-use crate::powershell;
-use crate::script::allow_broken_pipes;
+use crate::shell::powershell;
+use crate::shell::script::allow_broken_pipes;
 
 /// The variable that is `1` in all commands and plugins during `kitchen test --gate`.
 pub const GATE_VARIABLE: &str = "KITCHEN_GATE";
@@ -33,7 +33,7 @@ pub fn stop_on_error_or_false(command: &str, shell: Shell, environment: &Environ
 /// Applies [`stop_on_error`] to a command for the workstation's shell. `cmd.exe` has no such mode, so
 /// the plan refuses a line in which it would lose a failure.
 pub fn stop_locally_on_error(command: &str, environment: &Environment) -> String {
-    if crate::os::IS_WINDOWS {
+    if banquet_system::os::IS_WINDOWS {
         return command.to_owned();
     }
     stop_on_error(command, Shell::Posix, environment)

@@ -1,7 +1,18 @@
-//! The small commands that the kitchen and its plugins need on every machine, in both shells.
+//! The code that runs on a machine. This file has the small commands that every machine needs, in both shells.
+//!
+//! - `script` repairs and inspects users' scripts, and `first_line` says why one does not start.
+//! - `powershell`, `login`, `container` and `systemd` run code in those surroundings.
+//! - `peer_files` writes the list of peers and the hosts file.
 
+pub mod container;
 mod errexit;
-pub mod unlisted;
+pub mod first_line;
+#[doc(hidden)]
+pub mod login;
+pub mod peer_files;
+pub mod powershell;
+pub mod script;
+pub mod systemd;
 
 use banquet_sdk::{Exec, Shell};
 use serde_json::json;
@@ -10,7 +21,6 @@ use shell_words::quote;
 pub use self::errexit::{
     ERREXIT_VARIABLE, GATE_VARIABLE, stop_locally_on_error, stop_on_error, stop_on_error_or_false,
 };
-use crate::powershell;
 
 /// `text` as one word of a POSIX shell, always in single quotes. Without them, bash would expand
 /// `{a,b}`, which [`shell_words::quote`] leaves bare.

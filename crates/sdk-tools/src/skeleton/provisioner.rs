@@ -6,7 +6,7 @@ use banquet_sdk::{Changes, Context, Error, Finding, PluginInfo, Result, async_tr
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use crate::script::CLEAN_DOWNLOAD;
+use crate::shell::script::CLEAN_DOWNLOAD;
 use crate::tool::{Guest, PACKAGES};
 
 /// The part of a provisioner that is specific to its tool. Pass the type to

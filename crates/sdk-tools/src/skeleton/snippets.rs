@@ -1,5 +1,5 @@
 //! Shell code that several provisioners run on the instance. It needs [`crate::tool::PACKAGES`] and
-//! [`crate::script::CLEAN_DOWNLOAD`] if it installs something.
+//! [`crate::shell::script::CLEAN_DOWNLOAD`] if it installs something.
 
 use shell_words::quote;
 

@@ -11,8 +11,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::on_machine::{self, Bench, ROOT};
 use crate::tool::Base;
+use crate::tool::on_machine::{self, Bench, ROOT};
 
 /// The part of a verifier that is specific to its tool. Pass the type to
 /// [`impl_verifier!`](crate::impl_verifier).
@@ -200,7 +200,7 @@ macro_rules! impl_verifier {
                 ) -> Result<Vec<Finding>> {
                     let settings = self.settings(cx)?;
                     let run = Verification::new(cx, connection, &settings)?;
-                    $crate::on_machine::findings(self.find_tool(&run).await)
+                    $crate::tool::on_machine::findings(self.find_tool(&run).await)
                 }
             }
         };

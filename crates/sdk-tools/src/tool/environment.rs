@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Context, Environment};
-
-use crate::process;
+use banquet_system::process;
 
 /// Variables of the workstation that Test Kitchen hands on (configurable.rb, `env_wrapped`).
 const HANDED_ON: [&str; 2] = ["CI", "CHEF_LICENSE"];

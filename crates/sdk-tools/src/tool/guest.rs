@@ -5,10 +5,10 @@ use std::path::Path;
 use banquet_sdk::{
     Changes, Connection, Context, Converged, Environment, ExitStatus, Output, Result, Shell,
 };
+use banquet_system::process::Collect;
 
 use super::{Base, Stage, Sudo, Tail, Watch, download, exit_error, prefixed, upload, variables};
-use crate::login;
-use crate::process::Collect;
+use crate::shell::login;
 
 /// Shell functions for code that runs with [`Guest`]: `packages_update`, `packages_install NAME...`
 /// by whatever installs packages there, and `fetch URL FILE`. A failed `fetch` leaves no file, and
@@ -185,8 +185,9 @@ mod tests {
     use std::net::TcpListener;
     use std::process::{Command, Output};
 
+    use banquet_system::os::on_path;
+
     use super::PACKAGES;
-    use crate::os::on_path;
 
     /// Runs `fetch` in `directory`, on a machine whose only download tool is `tool`.
     fn fetch_with(tool: &str, url: &str, directory: &std::path::Path) -> Output {

@@ -1,10 +1,16 @@
-//! What provisioners share that run a configuration tool: the keys of Test Kitchen's base class,
-//! where files are looked up, files on their way to the instance, and the shell code around the tool.
+//! What provisioners and verifiers share that run a tool: the keys of Test Kitchen's base class, files on
+//! their way to the instance, and the shell code around the tool. `lookup` and `busser` find a verifier's
+//! tests, `on_machine` runs them, and `ruby` writes values for tools in that language.
 
+#[doc(hidden)]
+pub mod busser;
 mod environment;
 mod failure;
 mod guest;
+pub mod lookup;
+pub mod on_machine;
 mod paths;
+pub mod ruby;
 mod settings;
 mod stage;
 mod sudo;
@@ -23,5 +29,3 @@ pub use transfer::download;
 use transfer::upload;
 pub use watch::{Tail, Watch, plain};
 pub use workstation::{file_name, list_directory, local_path, pause, read_json, run_locally};
-
-pub use crate::os::{is_executable, on_given_path, on_path};

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Finding, Result};
+use banquet_system::os::on_path;
 
-use crate::lookup::BASE_SUITE_VARIABLE;
-use crate::os::on_path;
+use crate::tool::lookup::BASE_SUITE_VARIABLE;
 
 /// Test Kitchen's order (configurable.rb, `calculate_path`): the suite's tests, all tests, the
 /// directory of the configuration. Plugins of a `tool` look into a directory of that name below the

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
+use banquet_system::scratch::Scratch;
 
 use super::workstation::list_directory;
-use crate::scratch::Scratch;
 
 /// Directories below which no copy goes, whatever links there are.
 const DEEPEST: usize = 64;
@@ -46,7 +46,7 @@ impl Stage {
     /// Makes a file one that only its owner may read.
     pub fn hide(&self, name: impl AsRef<Path>) -> Result<()> {
         let path = self.path().join(name);
-        crate::os::set_mode(&path, 0o600).map_err(|error| failed(&path, &error))
+        banquet_system::os::set_mode(&path, 0o600).map_err(|error| failed(&path, &error))
     }
 
     /// Makes a directory.

@@ -1,9 +1,8 @@
 //! How a command on an instance becomes root's.
 
 use banquet_sdk::Shell;
+use banquet_system::process::unlisted;
 use shell_words::quote;
-
-use crate::shell::unlisted;
 
 /// Becomes root, unless it is root already and nobody asked for a sudo of his own.
 #[derive(Clone, Debug)]

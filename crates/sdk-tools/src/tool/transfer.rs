@@ -2,8 +2,8 @@
 
 use banquet_sdk::{Connection, Context, Error, Result};
 
-use crate::script::CleanFiles;
 use crate::shell::Commands;
+use crate::shell::script::CleanFiles;
 
 /// Copies `local` to `remote`: into that directory if it is one, else under that name, as `cp -R`
 /// has it. It passes through directory `way` of the instance.

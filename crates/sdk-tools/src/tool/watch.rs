@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use banquet_sdk::{Line, Output, Stream, async_trait};
+use banquet_system::escapes::{self, Piece};
 
 use super::failure::indent_lines;
-use crate::escapes::{self, Piece};
 
 /// Hands lines on and shows each, without colours, to a function that keeps what it needs in a `T`.
 pub struct Watch<'a, T> {
@@ -110,8 +110,9 @@ pub fn plain(text: &str) -> Cow<'_, str> {
 
 #[cfg(test)]
 mod tests {
+    use banquet_system::process::Collect;
+
     use super::*;
-    use crate::process::Collect;
 
     #[test]
     fn colours_are_taken_out() {

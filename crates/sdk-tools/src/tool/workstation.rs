@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::Seconds;
 use banquet_sdk::{Context, Result, Stdin, wording};
+use banquet_system::process;
 use serde::de::DeserializeOwned;
 
-use crate::{process, script};
+use crate::shell::script;
 
 /// Resolves a configured path from `root`, or from the home directory if it starts with `~/`.
 pub fn local_path(root: &Path, text: &str) -> PathBuf {

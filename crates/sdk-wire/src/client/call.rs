@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use banquet_sdk::{
     Connection, Context, Error, Finding, Identity, MemoryStore, Result, State, wording,
 };
-use banquet_sdk_tools::{cleanup, trace};
+use banquet_system::{cleanup, trace};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use serde::de::DeserializeOwned;

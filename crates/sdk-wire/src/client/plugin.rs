@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use banquet_sdk::{Context, Discard, Error, ErrorKind, Result};
-use banquet_sdk_tools::Owner;
+use banquet_system::Owner;
 use futures::FutureExt;
 use serde::de::DeserializeOwned;
 use tokio::sync::Notify;

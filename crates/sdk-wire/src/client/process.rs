@@ -11,9 +11,10 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Context, Discard, Error, ErrorKind, Line, Mask, Output, Result, Stream};
-use banquet_sdk_tools::process::{Bond, Ends, Started, exit_status, kill, kill_group};
-use banquet_sdk_tools::tasks::{self, join_all};
-use banquet_sdk_tools::{Gather, Owner, Secrets, script};
+use banquet_sdk_tools::shell::script;
+use banquet_system::process::{Bond, Ends, Started, exit_status, kill, kill_group};
+use banquet_system::tasks::{self, join_all};
+use banquet_system::{Gather, Owner, Secrets};
 use futures::FutureExt;
 use process_wrap::tokio::ChildWrapper;
 use serde_json::Value;
@@ -101,7 +102,7 @@ impl Process {
         // Outside of a run it belongs to the project alone.
         let owner = Owner::current();
         let owner = owner.unwrap_or_else(|| Owner::new(&kitchen_dir, None));
-        let started = owner.own_now(|| banquet_sdk_tools::process::start(command, ends));
+        let started = owner.own_now(|| banquet_system::process::start(command, ends));
         let Started { mut child, bond } = started.map_err(|error| cannot_start(plugin, &error))?;
         let (Some(input), Some(out), Some(err)) = (
             child.stdin().take(),
@@ -260,7 +261,7 @@ impl Process {
 
     async fn log(self: Arc<Self>, err: impl AsyncRead + Unpin) {
         // A pipe that breaks has no more lines.
-        let _ = banquet_sdk_tools::process::forward(Some(err), Stream::Err, &Log(&self)).await;
+        let _ = banquet_system::process::forward(Some(err), Stream::Err, &Log(&self)).await;
     }
 
     /// Reads messages to the end; says what was wrong with one that was none.
@@ -409,7 +410,7 @@ async fn end(child: &mut Box<dyn ChildWrapper>, ends: Ends) -> std::io::Result<E
 }
 
 fn ended(status: ExitStatus) -> String {
-    if let Some(signal) = banquet_sdk_tools::os::ending_signal(status) {
+    if let Some(signal) = banquet_system::os::ending_signal(status) {
         return format!("was killed by signal {signal}");
     }
     format!("ended with exit code {}", exit_status(status).0)

@@ -47,7 +47,7 @@ impl Transport for Remote {
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
         let request = Request::Login(with_state(cx, state));
         let login: LoginResult = self.0.call(cx, request, Uses::default()).await?;
-        let mut command = banquet_sdk_tools::os::command(login.program).into_std();
+        let mut command = banquet_system::os::command(login.program).into_std();
         command.args(login.arguments).envs(login.environment);
         if let Some(directory) = login.directory {
             command.current_dir(directory);

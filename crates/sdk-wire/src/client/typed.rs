@@ -5,7 +5,7 @@
 
 use banquet_sdk::values::{parse_boolean, parse_integer, parse_number};
 use banquet_sdk::{Error, Result, Section};
-use banquet_sdk_tools::weaker::escaped;
+use banquet_sdk_tools::settings::weaker::escaped;
 use serde::Serialize;
 use serde_json::{Map, Value};
 

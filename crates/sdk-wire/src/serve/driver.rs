@@ -1,9 +1,9 @@
 //! Answers for a driver.
 
+use banquet_network::links;
 use banquet_sdk::names::NotAName;
 use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Context, Driver, Error, Feature, Peers, PluginInfo};
-use banquet_sdk_tools::links;
 use banquet_sdk_tools::settings::check;
 
 use super::course::{Answer, Course, capable, changed, done, other, plain};

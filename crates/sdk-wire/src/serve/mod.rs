@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use banquet_sdk::{
     Driver, Error, ErrorKind, Line, PluginInfo, Provisioner, Result, Transport, Verifier,
 };
-use banquet_sdk_tools::Owner;
+use banquet_system::Owner;
 use futures::FutureExt;
 use serde_json::Value;
 use tokio::io::BufReader;

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Error, Exec, Line, Machines, Output, Result, Stream};
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::sync::Mutex;
@@ -68,7 +68,7 @@ impl<'a> Bridge<'a> {
     ) -> Result<T> {
         use futures::StreamExt;
 
-        let mut listener = banquet_sdk_tools::os::socket::Listener::bind(socket)?;
+        let mut listener = banquet_system::os::socket::Listener::bind(socket)?;
         let mut clients = futures::stream::FuturesUnordered::new();
         let mut work = std::pin::pin!(work);
         loop {

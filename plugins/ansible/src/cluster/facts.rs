@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::private;
 use banquet_sdk_tools::tool::{self, Stage};
+use banquet_system::private;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::{Batch, Context, Result, Stdin};
-use banquet_sdk_tools::lookup::shown;
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_sdk_tools::tool::lookup::shown;
 use banquet_sdk_tools::tool::{self, Stage, Tail, Watch};
+use banquet_system::process;
+use banquet_system::scratch::Scratch;
+use banquet_system::tasks::join_all;
 use serde_json::{Map, Value, json};
 
 use super::bridge::Bridge;

@@ -60,7 +60,7 @@ impl<'a> UserConfig<'a> {
             Some("/etc/ansible/ansible.cfg".into()),
         ];
         config.file = candidates.into_iter().flatten().find_map(|path| {
-            let text = banquet_sdk_tools::text::from_bytes(std::fs::read(&path).ok()?);
+            let text = banquet_system::text::from_bytes(std::fs::read(&path).ok()?);
             Some((path.parent()?.to_owned(), text))
         });
         config

@@ -5,9 +5,8 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Exec, ExitStatus, Output, PortStream, Result, Stdin, Stream};
-use banquet_sdk_tools::container::marker::UntilMarker;
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::shell::unlisted;
+use banquet_sdk_tools::shell::container::marker::UntilMarker;
+use banquet_system::process::{self, unlisted};
 use bollard::container::LogOutput;
 use bollard::exec::{CreateExecOptions, StartExecOptions, StartExecResults};
 use futures::{StreamExt, TryStreamExt, future};
@@ -45,7 +44,7 @@ pub struct Place {
 impl Place {
     /// Adds the user and the variables of `exec`.
     fn for_command(mut self, exec: &Exec) -> Self {
-        let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &self.proxies);
+        let exec = &*banquet_system::no_proxy::for_machine(exec, &self.proxies);
         let variables = exec.environment.iter().map(|(k, v)| format!("{k}={v}"));
         self.environment.extend(variables);
         if exec.user.is_some() {

@@ -5,12 +5,12 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Exec, ExitStatus, Result};
-use banquet_sdk_tools::container::archive::{
+use banquet_sdk_tools::shell::container::archive::{
     self, Owner, PACK, UNPACK, split, unpacked, unpacking_ended,
 };
-use banquet_sdk_tools::outside::archive::LeftOut;
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::outside::archive::LeftOut;
+use banquet_system::process::Collect;
+use banquet_system::tasks::spawn_blocking;
 use bollard::container::LogOutput;
 use bollard::query_parameters::{
     DownloadFromContainerOptionsBuilder, UploadToContainerOptionsBuilder,

@@ -1,8 +1,7 @@
 //! Writes the list of peers and the hosts file of a container, whatever user the image has.
 
 use banquet_sdk::{Context, Discard, Exec, ExitStatus, Result, Shell};
-use banquet_sdk_tools::peer_files;
-use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::{Commands, peer_files};
 use bollard::query_parameters::UploadToContainerOptionsBuilder;
 
 use crate::access::exec;
@@ -70,7 +69,7 @@ async fn write_directly(
     list: &str,
     hosts: Option<&str>,
 ) -> Result<bool> {
-    use banquet_sdk_tools::outside::file::{INSTANT, within};
+    use banquet_system::outside::file::{INSTANT, within};
 
     use crate::containers::find;
     use crate::networks::namespace;

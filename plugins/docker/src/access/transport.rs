@@ -9,8 +9,8 @@ use banquet_sdk::{
     Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, Section, State,
     Status, Target, Transport, lenient,
 };
-use banquet_sdk_tools::container::LOGIN;
-use banquet_sdk_tools::tool::on_path;
+use banquet_sdk_tools::shell::container::LOGIN;
+use banquet_system::os::on_path;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -139,7 +139,7 @@ impl Transport for DockerTransport {
         let container = noted(state)?;
         let engine = self.engine(cx, &settings, state).await?;
         let limit = Duration::from_secs(settings.connection_timeout.unwrap_or(CONNECTION_TIMEOUT));
-        let is_service = cx.plugins.driver == banquet_sdk_tools::compose::NAME;
+        let is_service = cx.plugins.driver == banquet_stack::compose::NAME;
         let of_container = cx.poll(
             "waiting for the container to run",
             ASK_AGAIN,

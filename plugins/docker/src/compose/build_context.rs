@@ -9,8 +9,8 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::{if_exists, walk};
-use banquet_sdk_tools::os;
+use banquet_system::files::{if_exists, walk};
+use banquet_system::os;
 use serde_json::Value;
 
 use super::isolation::{escape, unescape};
@@ -212,7 +212,7 @@ fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::private;
+    use banquet_system::private;
     use serde_json::json;
 
     use super::*;

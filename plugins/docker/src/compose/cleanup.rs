@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Orphan, Result};
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::files::remove_if_exists;
 use bollard::models::Volume;
 
 use super::explain::PROJECT_LABEL;

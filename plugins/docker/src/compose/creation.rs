@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, Health, Result};
-use banquet_sdk_tools::compose::Lifetime;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_stack::compose::Lifetime;
+use banquet_system::tasks::join_all;
 use serde_json::Value;
 use tokio::time::Instant;
 

@@ -14,7 +14,7 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Links, Network, Orphan,
     Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Services, State, Status,
 };
-use banquet_sdk_tools::compose::{NAME, Program, Project};
+use banquet_stack::compose::{NAME, Program, Project};
 
 use super::isolation::container_name;
 use super::monitor::ServiceMonitor;

@@ -1,7 +1,7 @@
 //! Relates the errors of Compose and of the engine to the user's files and services.
 
 use banquet_sdk::{Error, ErrorKind};
-use banquet_sdk_tools::compose::Project;
+use banquet_stack::compose::Project;
 use serde_json::Value;
 
 use super::isolation::{items, unescape};

@@ -1,9 +1,9 @@
 //! The health of a service's container.
 
 use banquet_sdk::{Error, Health, Result, Status};
-use banquet_sdk_tools::compose::Lifetime;
-use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_stack::compose::Lifetime;
+use banquet_system::tasks::join_all;
 use bollard::models::{ContainerInspectResponse, HealthStatusEnum, RestartPolicyNameEnum};
 
 use super::explain::StartError;

@@ -2,8 +2,8 @@
 //! would also start the dependencies, which may be off on purpose.
 
 use banquet_sdk::{Context, Error, Exec, Result, Status};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::process::Collect;
 use serde_json::Value;
 
 use super::isolation::{container_name, entries, items, unescape};

@@ -7,8 +7,8 @@ use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use banquet_sdk::project_copy::{Publisher, ServicePort};
-use banquet_sdk_tools::compose::Outline;
-use banquet_sdk_tools::os::ports::is_privileged;
+use banquet_stack::compose::Outline;
+use banquet_system::os::ports::is_privileged;
 use serde_json::{Value, json};
 
 /// Each member gets the first port of a range that no other has.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::Identity;
-use banquet_sdk_tools::compose::{Outline, Service, find_service_of_container};
+use banquet_stack::compose::{Outline, Service, find_service_of_container};
 use serde_json::{Map, Value, json};
 
 use crate::containers::labels;

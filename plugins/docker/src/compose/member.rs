@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banquet_sdk::project_copy::{IMAGE_PORTS, IS_EXPLORATION};
 use banquet_sdk::{Context, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS};
-use banquet_sdk_tools::compose::{Lifetime, Service};
+use banquet_stack::compose::{Lifetime, Service};
 use bollard::models::ContainerInspectResponse;
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use banquet_macros::async_trait;
 use banquet_sdk::monitor::{Ending, Monitor, Reading};
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::compose::Lifetime;
+use banquet_stack::compose::Lifetime;
 
 use super::member;
 use super::settings::docker_context;

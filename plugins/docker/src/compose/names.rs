@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_system::tasks::try_join_all;
 use bollard::models::{ContainerInspectResponse, EndpointSettings};
 use serde_json::Value;
 

@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Line, Output, OutputPosition, Result, Stream};
-use banquet_sdk_tools::process::LineSplitter;
+use banquet_system::process::LineSplitter;
 use bollard::container::LogOutput;
 use bollard::query_parameters::LogsOptionsBuilder;
 use futures::StreamExt;

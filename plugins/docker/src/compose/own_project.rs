@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::Outline;
-use banquet_sdk_tools::files::locate;
-use banquet_sdk_tools::os::is_same_file;
+use banquet_stack::compose::Outline;
+use banquet_system::files::locate;
+use banquet_system::os::is_same_file;
 use bollard::models::{ContainerSummary, ContainerSummaryStateEnum};
 use serde_json::Value;
 

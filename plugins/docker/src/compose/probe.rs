@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Health, Result};
-use banquet_sdk_tools::compose::Lifetime;
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_stack::compose::Lifetime;
+use banquet_system::process::Collect;
 use bollard::models::{ContainerConfig, ContainerInspectResponse, ContainerStateStatusEnum};
 
 use super::health::Subject;

@@ -3,7 +3,7 @@
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Connection, Context, Converged, Error, PluginInfo, Provisioner, Result, State};
-use banquet_sdk_tools::compose::NAME;
+use banquet_stack::compose::NAME;
 
 use super::settings::Update;
 

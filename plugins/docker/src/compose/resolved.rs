@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::{Outline, Program, ProjectRelease, read_outline};
-use banquet_sdk_tools::release::{Code, CodeReader, Mapping};
+use banquet_stack::compose::{Outline, Program, ProjectRelease, read_outline};
+use banquet_stack::release::{Code, CodeReader, Mapping};
 use serde_json::Value;
 use tokio::sync::OnceCell;
 

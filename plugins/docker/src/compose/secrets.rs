@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::{ProjectRelease, list_assignments};
-use banquet_sdk_tools::{Gather, text};
+use banquet_stack::compose::{ProjectRelease, list_assignments};
+use banquet_system::{Gather, text};
 use serde_json::{Value, json};
 
 use super::isolation::{entries, escape, items, unescape};

@@ -9,7 +9,7 @@ use banquet_macros::async_trait;
 use banquet_sdk::project_copy::ProjectCopy;
 use banquet_sdk::releases::{Release, Releases};
 use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Services, State};
-use banquet_sdk_tools::compose::{Project, ProjectRelease};
+use banquet_stack::compose::{Project, ProjectRelease};
 use serde_json::Value;
 
 use super::driver::Compose;

@@ -7,10 +7,10 @@ use std::time::Duration;
 use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::project_copy::AWAITED_EXIT;
 use banquet_sdk::{Context, Error, Result, Section};
-use banquet_sdk_tools::compose::{
+use banquet_stack::compose::{
     CopyOptions, Outline, Project, ProjectRelease, Service, read_outline,
 };
-use banquet_sdk_tools::release::find_release;
+use banquet_stack::release::find_release;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::Health;
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_system::tasks::try_join_all;
 use tokio::time::Instant;
 
 use super::explain::StartError;

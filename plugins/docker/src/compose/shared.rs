@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Line, Result};
-use banquet_sdk_tools::compose::{Program, ProjectRelease};
+use banquet_stack::compose::{Program, ProjectRelease};
 use tokio::sync::OnceCell;
 
 use super::health::Subject;

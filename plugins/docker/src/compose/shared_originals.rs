@@ -2,7 +2,7 @@
 //! service a copy, while the others still work on the original.
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::Outline;
+use banquet_stack::compose::Outline;
 
 use super::mounts::policy::{Policy, Treatment, names_of};
 use super::mounts::sharing::describe_source;

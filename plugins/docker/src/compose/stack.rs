@@ -6,10 +6,10 @@ use std::time::{Duration, SystemTime};
 
 use banquet_sdk::project_copy::HAS_HOST_PORTS;
 use banquet_sdk::{Context, Error, Identity, Result, Stdin};
-use banquet_sdk_tools::compose::Project;
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tasks::spawn_blocking;
-use banquet_sdk_tools::{private, process};
+use banquet_stack::compose::Project;
+use banquet_system::scratch::Scratch;
+use banquet_system::tasks::spawn_blocking;
+use banquet_system::{private, process};
 use serde_json::{Value, json};
 use tokio::process::Command;
 

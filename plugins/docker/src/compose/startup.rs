@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
+use banquet_network::monitor::Probe;
 use banquet_sdk::monitor::Effort;
 use banquet_sdk::project_copy::IMAGE_PORTS;
 use banquet_sdk::{Context, Result, State, Status};
-use banquet_sdk_tools::monitor::Probe;
 use bollard::models::{ContainerInspectResponse, ImageConfig};
 use serde_json::json;
 use tokio::time::{Instant, sleep};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use serde_json::Value;
 
 /// The extension field with what later runs need to label members as the first one did. With other

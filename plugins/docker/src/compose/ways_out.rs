@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use banquet_sdk::project_copy::SharedData;
-use banquet_sdk_tools::compose::Outline;
+use banquet_stack::compose::Outline;
 
 use super::mounts::policy::{Policy, Source};
 use super::mounts::sharing::describe_source;

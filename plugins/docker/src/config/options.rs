@@ -2,7 +2,7 @@
 //! none here, so each becomes a setting of the section, or a field of what the engine is asked.
 
 use banquet_sdk::{Error, Result, Section};
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 use serde_json::{Map, Value, json};
 
 /// Other names of keys, as kitchen-docker and kitchen-dokken have them.

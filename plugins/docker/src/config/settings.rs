@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{self, Text, Texts};
 use banquet_sdk::{Error, Result, Section};
-use banquet_sdk_tools::container::default_image;
+use banquet_sdk_tools::shell::container::default_image;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
@@ -410,7 +410,7 @@ impl Settings {
     pub fn host_name(&self, instance: &str) -> String {
         self.hostname.as_deref().map_or_else(
             || labels::host_name(instance),
-            banquet_sdk_tools::peer_files::to_one_name,
+            banquet_sdk_tools::shell::peer_files::to_one_name,
         )
     }
 }

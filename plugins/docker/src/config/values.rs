@@ -1,10 +1,10 @@
 //! Forms in which people write values: a string or a list, commands, variables, sizes, ports.
 
-use banquet_sdk_tools::text::unquoted;
 use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::lenient::{QUANTITY, Text, Texts};
 use banquet_sdk::values::{SizeBase, parse_port, parse_signal, parse_size};
+use banquet_system::text::unquoted;
 use bollard::models::{PortBinding, PortMap};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::Error as _;

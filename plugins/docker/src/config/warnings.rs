@@ -1,7 +1,7 @@
 //! Settings that are accepted, but lack the effect that they have in Test Kitchen.
 
 use banquet_sdk::{Context, Error, lenient};
-use banquet_sdk_tools::login;
+use banquet_sdk_tools::shell::login;
 use serde_json::Value;
 
 use crate::config::flavor::Flavor;

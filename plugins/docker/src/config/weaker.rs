@@ -1,7 +1,7 @@
 //! Settings that protect less than what is usual.
 
 use banquet_sdk::WeakSetting;
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
 use serde_json::Value;
 
 /// What `kitchen doctor` reports.

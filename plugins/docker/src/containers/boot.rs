@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Context, Discard, Error, ErrorKind, Exec, Result};
-use banquet_sdk_tools::{escapes, systemd};
+use banquet_sdk_tools::shell::systemd;
+use banquet_system::escapes;
 use bollard::models::ContainerInspectResponse;
 use bollard::query_parameters::LogsOptionsBuilder;
 use futures::StreamExt;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::login::NOT_PREPARED;
+use banquet_sdk_tools::shell::login::NOT_PREPARED;
 use bollard::models::NetworkingConfig;
 use bollard::query_parameters::CreateContainerOptions;
 use serde_json::json;

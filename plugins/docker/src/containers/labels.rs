@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::names::Claim;
 use banquet_sdk::{Identity, Peer};
-use banquet_sdk_tools::peer_files::is_one_name;
+use banquet_sdk_tools::shell::peer_files::is_one_name;
 use serde::{Deserialize, Serialize};
 
 const PROJECT: &str = "org.banquet.project";

@@ -1,7 +1,7 @@
 //! Keeps published ports on the loopback of the engine's host, unless the file gives an address.
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::login;
+use banquet_sdk_tools::shell::login;
 use bollard::errors::Error;
 use bollard::models::{ContainerCreateBody, PortBinding, PortMap};
 

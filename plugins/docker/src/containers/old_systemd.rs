@@ -1,7 +1,7 @@
 //! Recognises a systemd that cannot boot with the engine's cgroup v2. It does not exit there, but freezes.
 
 use banquet_sdk::{Connection, Exec};
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 use bollard::models::SystemInfoCgroupVersionEnum;
 
 use crate::engine::client::Engine;

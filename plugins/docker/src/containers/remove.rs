@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::removal;
+use banquet_sdk_tools::provider::removal;
 use bollard::query_parameters::RemoveContainerOptionsBuilder;
 
 use crate::config::spec::Spec;

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::removal;
+use banquet_sdk_tools::provider::removal;
 use bollard::models::Volume;
 use bollard::query_parameters::{ListVolumesOptionsBuilder, RemoveVolumeOptions};
 

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, Result, State, wording};
-use banquet_sdk_tools::tasks::{self, spawn_blocking};
+use banquet_system::tasks::{self, spawn_blocking};
 use bollard::models::ImageSummary;
 use bollard::query_parameters::ListImagesOptionsBuilder;
 use bollard::{API_DEFAULT_VERSION, Docker};

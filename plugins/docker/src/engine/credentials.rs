@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bollard::Docker;
@@ -209,7 +209,7 @@ fn from_answer(answer: &Value) -> DockerCredentials {
 async fn run_helper(helper: &str, action: &str, registry: &str) -> Result<Option<Value>> {
     let program = format!("docker-credential-{helper}");
     let failure = |reason: &str| Error::machine(format!("{program} {action} {registry}: {reason}"));
-    let mut command = banquet_sdk_tools::os::command(&program);
+    let mut command = banquet_system::os::command(&program);
     command.arg(action);
     let collected = process::Collect::default();
     let status = process::run(command, &Stdin::bytes(registry), &collected).await;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use banquet_sdk::PortStream;
-use banquet_sdk_tools::os::socket;
+use banquet_system::os::socket;
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::{os, tool};
+use banquet_system::os;
 use serde::Deserialize;
 
 use crate::engine::client_config;
@@ -174,7 +174,7 @@ impl Endpoint {
             .map(|path| path.display().to_string())
             .collect();
         let message = format!("find a container engine: no socket at {}", tried.join(", "));
-        let is_installed = |name| tool::on_given_path(name, (around.variable)("PATH")).is_some();
+        let is_installed = |name| os::on_given_path(name, (around.variable)("PATH")).is_some();
         if !["docker", "dockerd", "podman"]
             .into_iter()
             .any(is_installed)

@@ -382,7 +382,7 @@ fn forbidden(endpoint: &Endpoint, doing: &str) -> Error {
         .hint("Or use a rootless engine: podman system service, or dockerd-rootless with DOCKER_HOST set.")
 }
 
-const START_HINT: &str = if banquet_sdk_tools::os::IS_LINUX {
+const START_HINT: &str = if banquet_system::os::IS_LINUX {
     "Start it: dockerd, systemctl start docker, or podman system service."
 } else {
     "Start Docker Desktop, or another engine such as Podman (podman machine start)."

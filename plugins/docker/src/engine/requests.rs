@@ -1,7 +1,7 @@
 //! Puts the negotiated version of the API into each request, because bollard drops it. Without it, an
 //! engine that is newer than this program would answer in a format that it may not know.
 
-use banquet_sdk_tools::trace::Call;
+use banquet_system::trace::Call;
 use bollard::{BollardRequest, Docker};
 use hyper::Uri;
 

@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::private;
+use banquet_system::files::remove_if_exists;
+use banquet_system::{os, private};
 
 use crate::config::settings::Settings;
 use crate::engine::endpoint::Surroundings;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Identity, Result};
-use banquet_sdk_tools::removal;
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_sdk_tools::provider::removal;
+use banquet_system::tasks::try_join_all;
 
 use super::image;
 use crate::containers::{find, labels, remove};

@@ -29,7 +29,7 @@ pub fn missing() -> Option<Error> {
 /// Only an engine on the workstation's own kernel can do without one.
 pub fn check_for_engine(architecture: &str) -> Result<()> {
     let processor = processor_name(architecture);
-    if is_available(processor) || (banquet_sdk_tools::os::IS_LINUX && processor == ARCH) {
+    if is_available(processor) || (banquet_system::os::IS_LINUX && processor == ARCH) {
         Ok(())
     } else {
         Err(not_found(processor))

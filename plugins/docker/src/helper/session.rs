@@ -12,7 +12,7 @@ use banquet_helper::frame::{
 };
 use banquet_macros::async_trait;
 use banquet_sdk::{Error, Exchange, ExchangeFailure, PortStream, Relay, Result, wording};
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use bollard::container::LogOutput;
 use bytes::Bytes;
 use futures::{StreamExt, future};

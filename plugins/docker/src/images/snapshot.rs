@@ -168,7 +168,7 @@ impl<'a> Image<'a> {
     }
 
     pub async fn export(&self) -> Result<()> {
-        let mut file = tokio::fs::File::from(banquet_sdk_tools::private::create(&self.disk.file)?);
+        let mut file = tokio::fs::File::from(banquet_system::private::create(&self.disk.file)?);
         // By its id, so that the archive has no tag of this project.
         let id = self.read().await?.image;
         let mut pieces = self.engine.docker.export_image(&id).boxed();

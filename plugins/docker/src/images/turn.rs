@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::private;
+use banquet_system::private;
 
 use crate::engine::client::ASK_AGAIN;
 

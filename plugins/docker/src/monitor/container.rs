@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use banquet_macros::async_trait;
+use banquet_network::monitor::Probe;
 use banquet_sdk::monitor::{Effort, Ending, Monitor, Monitoring, Reading};
 use banquet_sdk::{Context, Result, State, Status};
-use banquet_sdk_tools::monitor::Probe;
 use bollard::models::{ContainerInspectResponse, ContainerState};
 use tokio::time::Instant;
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 
 use banquet_helper::frame::{Kind, join_fields};
 use banquet_macros::async_trait;
+use banquet_network::monitor::{Probe, Stack};
 use banquet_sdk::monitor::Effort;
-use banquet_sdk_tools::monitor::{Probe, Stack};
 #[cfg(target_os = "linux")]
 use bollard::models::ContainerInspectResponse;
 
@@ -57,7 +57,7 @@ pub async fn open_probe(member: &Destination<'_>, effort: Effort) -> Result<Prob
 /// Without root, such a probe still finds the listeners and addresses.
 #[cfg(target_os = "linux")]
 async fn open_local_probe(found: &ContainerInspectResponse, effort: Effort) -> Option<Probe> {
-    use banquet_sdk_tools::monitor::{LocalStack, open_sockets_of};
+    use banquet_network::monitor::{LocalStack, open_sockets_of};
 
     use crate::networks::namespace::local_process;
 

@@ -3,8 +3,8 @@
 use std::fs;
 use std::net::{IpAddr, Ipv6Addr};
 
+use banquet_network::addresses::{KERNEL_FILES, parse, parse_address};
 use banquet_sdk::Result;
-use banquet_sdk_tools::addresses::{KERNEL_FILES, parse, parse_address};
 use bollard::models::ContainerInspectResponse;
 
 use crate::containers::{container, find};

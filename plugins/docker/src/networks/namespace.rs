@@ -4,9 +4,9 @@
 use std::fs;
 
 #[cfg(target_os = "linux")]
-use banquet_sdk_tools::outside::root::Root;
-use banquet_sdk_tools::procfs::has_capabilities;
-use banquet_sdk_tools::tool::{on_given_path, on_path};
+use banquet_sdk_tools::shell::peer_files::root::Root;
+use banquet_system::os::{on_given_path, on_path};
+use banquet_system::procfs::has_capabilities;
 use bollard::models::ContainerInspectResponse;
 
 use crate::engine::endpoint::Endpoint;
@@ -40,7 +40,7 @@ pub fn root(found: &ContainerInspectResponse) -> Option<Root> {
     let root = Root::of_process(pid.try_into().ok()?).ok()?;
     let users = |process: &str| fs::read_link(format!("/proc/{process}/ns/user")).ok();
     let has_same_root =
-        users(&pid.to_string())? == users("self")? && banquet_sdk_tools::os::user_id() == "0";
+        users(&pid.to_string())? == users("self")? && banquet_system::os::user_id() == "0";
     (has_same_root && local_process(found).is_some()).then_some(root)
 }
 

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::removal;
+use banquet_sdk_tools::provider::removal;
 use bollard::models::{Ipam, IpamConfig, Network, NetworkCreateRequest, NetworkInspect};
 use bollard::query_parameters::ListNetworksOptionsBuilder;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::no_proxy;
+use banquet_system::no_proxy;
 use bollard::models::ContainerCreateBody;
 
 use crate::config::spec::Spec;

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use bollard::models::IpamConfig;
 
 fn directory(cx: &Context) -> Option<PathBuf> {

@@ -7,8 +7,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Result, SERVICE_ADDRESSES, State};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::private;
+use banquet_system::files::remove_if_exists;
+use banquet_system::private;
 use serde_json::{Value, json};
 
 pub type Addresses = BTreeSet<IpAddr>;

@@ -6,9 +6,9 @@
 
 use std::net::IpAddr;
 
+use banquet_network::netlink::NETFILTER;
 use banquet_sdk::{Context, Error, Result, State};
-use banquet_sdk_tools::netlink::NETFILTER;
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_system::tasks::try_join_all;
 use bollard::models::{EndpointIpamConfig, EndpointSettings};
 use serde_json::json;
 

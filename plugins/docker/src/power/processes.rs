@@ -5,7 +5,7 @@ use banquet_helper::frame::Kind;
 use banquet_sdk::main_process::Role;
 use banquet_sdk::values::parse_signal;
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::container::REAPER;
+use banquet_sdk_tools::shell::container::REAPER;
 use tokio::sync::OnceCell;
 
 use crate::helper::{self, Session, Task};

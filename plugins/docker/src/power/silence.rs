@@ -1,10 +1,10 @@
 //! Rules that drop all packets of a network stack. They end with the stack.
 
-use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::netlink::nftables::{
+use banquet_network::netlink::nftables::{
     DROP, INET, NEW_TABLE, Table, hook, transaction, verdict,
 };
-use banquet_sdk_tools::netlink::{self, ACKNOWLEDGE, CREATE};
+use banquet_network::netlink::{self, ACKNOWLEDGE, CREATE};
+use banquet_sdk::{Error, Result};
 
 const TABLE: Table = Table {
     name: "banquet_silence",

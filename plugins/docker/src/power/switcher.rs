@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_network::netlink::NETFILTER;
 use banquet_sdk::power_control::Shutdown;
 use banquet_sdk::{Context, Error, Power, Result, State};
-use banquet_sdk_tools::netlink::NETFILTER;
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 
 use super::placeholders::{self, Placeholders};

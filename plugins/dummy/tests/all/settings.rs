@@ -8,7 +8,7 @@ use banquet_sdk::{
     Changes, Context, Driver, ErrorKind, Exec, Provisioner, State, Transport, Verifier,
 };
 use banquet_sdk_testing::settings;
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use banquet_test_kit::identity;
 use serde_json::{Value, json};
 use tokio::io::AsyncReadExt;

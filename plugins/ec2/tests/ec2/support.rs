@@ -14,8 +14,8 @@ use banquet_sdk::{
     Transport, async_trait,
 };
 use banquet_sdk_testing::{Recorder, settings, unique};
-use banquet_sdk_tools::process::Collect;
 use banquet_ssh::Ssh;
+use banquet_system::process::Collect;
 use serde_json::{Value, json};
 
 /// The newest Debian of Debian's own account; the cloud has a newer one of somebody else's.

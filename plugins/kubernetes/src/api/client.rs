@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result, wording};
-use banquet_sdk_tools::cloud::back_off;
+use banquet_sdk_tools::provider::cloud::back_off;
 use hyper::{Method, Request};
 use jiff::Timestamp;
 use kube::Client;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Discard, Error, Residue, Result, State, wording};
+use banquet_sdk_tools::shell::systemd;
 
-use banquet_sdk_tools::systemd;
 use hyper::Method;
 use serde_json::Value;
 use tokio::time::{Instant, interval_at};
@@ -76,7 +76,7 @@ pub async fn start(member: &Member<'_>, pod: &Pod, found: Value, state: &mut Sta
     let pod_ips = found["status"]["podIPs"].as_array().into_iter().flatten();
     let addresses: Vec<&str> = pod_ips.filter_map(|it| it["ip"].as_str()).collect();
     if addresses.len() > 1 {
-        state.set(banquet_sdk_tools::addresses::STATE_KEY, addresses);
+        state.set(banquet_network::addresses::STATE_KEY, addresses);
     }
     state.remove(REQUESTED);
     state.checkpoint()?;

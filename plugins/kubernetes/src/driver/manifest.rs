@@ -1,8 +1,8 @@
 //! The manifests of a member's pod and claim.
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::container::default_image;
-use banquet_sdk_tools::text;
+use banquet_sdk_tools::shell::container::default_image;
+use banquet_system::text;
 use serde_json::{Map, Value, json};
 
 use super::settings::{Claim, Settings, Template};

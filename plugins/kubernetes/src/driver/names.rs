@@ -4,7 +4,7 @@
 //! annotations with the same keys have the whole names, and they decide.
 
 use banquet_sdk::Identity;
-use banquet_sdk_tools::cloud::labels::{self, INSTANCE, PROJECT};
+use banquet_sdk_tools::provider::cloud::labels::{self, INSTANCE, PROJECT};
 use serde_json::{Map, Value, json};
 
 use crate::api::{Object, with_query};

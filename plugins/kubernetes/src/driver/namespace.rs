@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result, State};
-use banquet_sdk_tools::cloud::labels;
-use banquet_sdk_tools::private;
+use banquet_sdk_tools::provider::cloud::labels;
+use banquet_system::private;
 use hyper::Method;
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Orphan, PluginInfo, Power,
     Result, State, Status, WeakSetting, async_trait,
 };
-use banquet_sdk_tools::weaker::is_on;
+use banquet_sdk_tools::settings::weaker::is_on;
 
 use super::member::Member;
 use super::settings::Settings;
@@ -79,7 +79,7 @@ impl Driver for Kubernetes {
             .values
             .get("image")
             .is_none_or(serde_json::Value::is_null);
-        let image = is_unset.then(|| banquet_sdk_tools::container::default_image(platform));
+        let image = is_unset.then(|| banquet_sdk_tools::shell::container::default_image(platform));
         image
             .map(|it| ("image".into(), it.into()))
             .into_iter()

@@ -2,8 +2,8 @@
 //! freezes the processes. With a claim, the pod itself is deleted and created again.
 
 use banquet_sdk::{Context, Error, Power, Result, State};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::single_quote;
+use banquet_system::process::Collect;
 
 use super::member::Member;
 use super::settings::Settings;

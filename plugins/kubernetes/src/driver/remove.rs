@@ -1,8 +1,8 @@
 //! Finds and deletes objects by their labels.
 
 use banquet_sdk::{Error, Identity, Orphan, Result, State};
+use banquet_sdk_tools::provider::removal::remove_listed;
 
-use banquet_sdk_tools::removal::remove_listed;
 use jiff::Timestamp;
 use serde_json::Value;
 

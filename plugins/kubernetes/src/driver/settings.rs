@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{List, Seconds, Text, Texts};
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::locate;
 use banquet_sdk_tools::settings::seconds;
 use banquet_sdk_tools::with_defaults;
+use banquet_system::files::locate;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};

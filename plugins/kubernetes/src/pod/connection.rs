@@ -8,10 +8,10 @@ use banquet_sdk::{
     Connection, Discard, Error, Exec, ExitStatus, Output, PortStream, Result, Status, Stdin,
     Stream, async_trait,
 };
-use banquet_sdk_tools::container::WATCH;
-use banquet_sdk_tools::container::archive::{self, PACK, UNPACK};
-use banquet_sdk_tools::process::{Collect, LineWriter};
-use banquet_sdk_tools::shell::{single_quote, unlisted};
+use banquet_sdk_tools::shell::container::WATCH;
+use banquet_sdk_tools::shell::container::archive::{self, PACK, UNPACK};
+use banquet_sdk_tools::shell::single_quote;
+use banquet_system::process::{Collect, LineWriter, unlisted};
 use tokio::io::{AsyncRead, AsyncWriteExt, empty};
 
 use super::exec::{Event, OFF, PAUSED, Running};

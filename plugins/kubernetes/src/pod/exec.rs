@@ -8,7 +8,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream};
-use banquet_sdk_tools::container::marker::UntilMarker;
+use banquet_sdk_tools::shell::container::marker::UntilMarker;
 use banquet_sdk_tools::shell::single_quote;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;

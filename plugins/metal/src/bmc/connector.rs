@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::files;
-use banquet_sdk_tools::http::{Link, Tls, Uri};
+use banquet_sdk_tools::provider::http::{Link, Tls, Uri};
+use banquet_system::files;
 use sha2::{Digest, Sha256};
 
 use crate::host::Bmc;

@@ -2,9 +2,9 @@
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Error, Result, Stdin};
-use banquet_sdk_tools::http::Uri;
-use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::provider::http::Uri;
 use banquet_sdk_tools::tool;
+use banquet_system::process::{self, Collect};
 use tokio::process::Command;
 use tokio::sync::OnceCell;
 

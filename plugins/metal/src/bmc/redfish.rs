@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::http::{Bytes, Method, Request, Response, Uri, excerpt};
+use banquet_sdk_tools::provider::http::{Bytes, Method, Request, Response, Uri, excerpt};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Turns an error response of Redfish into an error, and decides whether waiting can help.
 
 use banquet_sdk::Error;
-use banquet_sdk_tools::http::{Bytes, Response, excerpt};
+use banquet_sdk_tools::provider::http::{Bytes, Response, excerpt};
 use serde_json::Value;
 
 use super::protocol::wrong_login;

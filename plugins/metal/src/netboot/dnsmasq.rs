@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::process::{self, Bond};
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tasks;
-use banquet_sdk_tools::{files, private, tool};
+use banquet_sdk_tools::tool;
+use banquet_system::process::{self, Bond};
+use banquet_system::scratch::Scratch;
+use banquet_system::{files, os, private, tasks};
 use if_addrs::Ifv4Addr;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
@@ -49,17 +49,14 @@ pub fn find_program(cx: &Context, settings: &Settings) -> Result<PathBuf> {
         Some(path) if path.contains('/') => Some(files::locate(path, &cx.root)),
         name => {
             let name = name.unwrap_or("dnsmasq");
-            tool::on_path(name)
-                .or_else(|| tool::on_given_path(name, Some("/usr/sbin:/usr/local/sbin")))
+            os::on_path(name).or_else(|| os::on_given_path(name, Some("/usr/sbin:/usr/local/sbin")))
         }
     };
     let missing = || {
         Error::config("/dnsmasq_command", "dnsmasq is not installed")
             .hint("On Debian, install dnsmasq-base.")
     };
-    found
-        .filter(|it| tool::is_executable(it))
-        .ok_or_else(missing)
+    found.filter(|it| os::is_executable(it)).ok_or_else(missing)
 }
 
 /// The loaders that exist. A lab may need only one of them.

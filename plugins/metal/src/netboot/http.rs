@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use futures::TryStreamExt;
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};

@@ -12,7 +12,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use if_addrs::{IfAddr, Ifv4Addr};
 use tokio::sync::Mutex;
 use tokio_util::task::AbortOnDropHandle;

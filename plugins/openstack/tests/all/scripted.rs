@@ -7,7 +7,7 @@ use std::sync::mpsc::channel;
 use banquet_openstack::OpenStack;
 use banquet_sdk::{Context, Driver, Identity, Result, State, Status};
 use banquet_sdk_testing::settings;
-use banquet_sdk_tools::cloud::labels;
+use banquet_sdk_tools::provider::cloud::labels;
 use serde_json::json;
 
 const LOGIN: &str = r#"201 Created

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::private;
+use banquet_system::private;
 
 use crate::store::files::{age, digest, failed_to, lock, touch, try_lock};
 use crate::store::members::is_usable;
@@ -21,7 +21,7 @@ const SILENT_WAIT: Duration = Duration::from_secs(3);
 
 /// The directory `name` of the cache. It is created.
 pub fn directory(cx: &Context, name: &str) -> Result<PathBuf> {
-    let home = banquet_sdk_tools::files::cache_home();
+    let home = banquet_system::files::cache_home();
     let root = match home.filter(|it| is_usable(it)) {
         Some(home) => home.join("banquet/qemu"),
         None => cx.kitchen_dir.join("qemu-cache"),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::cloud::platform::{Family, Platform};
+use banquet_sdk_tools::provider::cloud::platform::{Family, Platform};
 use serde::{Deserialize, Serialize};
 
 use super::cache::{self, DAY};

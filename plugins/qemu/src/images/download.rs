@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::cloud::back_off;
-use banquet_sdk_tools::http::{Link, Response, StreamedBody, Tls, Uri};
-use banquet_sdk_tools::private;
+use banquet_sdk_tools::provider::cloud::back_off;
+use banquet_sdk_tools::provider::http::{Link, Response, StreamedBody, Tls, Uri};
+use banquet_system::private;
 
 use super::cache;
 use super::checksum::Checksum;

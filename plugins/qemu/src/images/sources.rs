@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::{locate, remove_if_exists};
-use banquet_sdk_tools::process;
+use banquet_system::files::{locate, remove_if_exists};
+use banquet_system::process;
 
 use super::cache::{get_or_fill, local_name};
 use super::catalog::Release;

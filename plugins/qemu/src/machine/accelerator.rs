@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::private;
+use banquet_system::private;
 
 use crate::images::cache::{self, DAY};
 use crate::settings::{Accelerator, Architecture, Settings};

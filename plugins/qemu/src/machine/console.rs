@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use banquet_sdk::{CONSOLE_PREFIX, Context, Error, Result};
-use banquet_sdk_tools::escapes;
+use banquet_system::escapes;
 
 use super::hardware::CONSOLE;
 use crate::store::files::try_lock;

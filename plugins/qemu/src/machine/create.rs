@@ -4,8 +4,8 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, ErrorKind, Power, Result, State};
-use banquet_sdk_tools::cloud::key::{KeyPair, KeyType};
-use banquet_sdk_tools::private;
+use banquet_sdk_tools::provider::cloud::key::{KeyPair, KeyType};
+use banquet_system::private;
 
 use super::accelerator::{self, processor_features};
 use super::boot::BootError;

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{DiskErrors, DiskFault, Error, ErrorKind, Result, Status};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::process;
+use banquet_system::files::remove_if_exists;
+use banquet_system::process;
 use serde_json::json;
 
 use super::hardware::Drive;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Error, Exec, Result, State};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::single_quote;
+use banquet_system::process::Collect;
 
 use super::record::{Machine, now};
 use super::volumes::mount_calls;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::files::remove_if_exists;
 
 use super::hardware::{MONITOR_SOCKET, NAT};
 use super::qmp::Monitor;

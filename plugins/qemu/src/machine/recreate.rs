@@ -1,7 +1,7 @@
 //! Gives a machine a new system disk, or a new address.
 
 use banquet_sdk::{Error, Result, Status};
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::files::remove_if_exists;
 
 use super::create::new_record;
 use super::record::Machine;

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result, Status};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::private;
+use banquet_system::files::remove_if_exists;
+use banquet_system::private;
 use serde_json::json;
 use tokio::net::{UnixListener, UnixStream};
 

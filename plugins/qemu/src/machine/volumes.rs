@@ -4,7 +4,7 @@
 
 use banquet_sdk::Result;
 use banquet_sdk_tools::shell::single_quote;
-use banquet_sdk_tools::{private, process};
+use banquet_system::{private, process};
 use tokio::process::Command;
 
 use super::record::Machine;

@@ -5,10 +5,10 @@
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 
+use banquet_network::internet::Internet;
+use banquet_network::links::SharedLimit;
 use banquet_sdk::Links;
 use banquet_sdk::link_control::PeerRule;
-use banquet_sdk_tools::internet::Internet;
-use banquet_sdk_tools::links::SharedLimit;
 use serde::{Deserialize, Serialize};
 
 use super::addresses::{Mac, card_mac};

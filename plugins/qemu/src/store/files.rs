@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::files::{if_exists, remove_if_exists};
-use banquet_sdk_tools::private;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::files::{if_exists, remove_if_exists};
+use banquet_system::private;
+use banquet_system::tasks::spawn_blocking;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -37,7 +37,7 @@ pub fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
     let mut value = serde_json::to_value(value).map_err(io::Error::from)?;
     value["format"] = FORMAT.into();
     let text = format!("{value:#}\n");
-    banquet_sdk_tools::files::replace(path, text.as_bytes()).map_err(failed_to("write", path))
+    banquet_system::files::replace(path, text.as_bytes()).map_err(failed_to("write", path))
 }
 
 /// Adds the action and the file to an error.

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Identity, Orphan, Result, State};
-use banquet_sdk_tools::files::{remove_if_exists, state_home};
-use banquet_sdk_tools::private;
+use banquet_system::files::{remove_if_exists, state_home};
+use banquet_system::private;
 use serde::{Deserialize, Serialize};
 
 use super::files::{age, digest, failed_to, lock, read_json, remove_directory, write_json};

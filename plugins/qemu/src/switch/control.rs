@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc::{self, Sender};

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Instant;
 
-use banquet_sdk_tools::internet::Internet;
+use banquet_network::internet::Internet;
 use banquet_test_kit::network_faults::{
     self, Arrival, Family, Flow, Host, Network, check, scenarios,
 };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::links::rules::{Direction, derive_rules};
+use banquet_network::links::rules::{Direction, derive_rules};
 use rand::RngExt;
 use rand::rngs::StdRng;
 

@@ -1,10 +1,10 @@
-//! Applies the rules of `banquet_sdk_tools::links::rules` to the packets of one port.
+//! Applies the rules of `banquet_network::links::rules` to the packets of one port.
 //!
 //! An Ethernet address in a rule stands for the port with that card, whatever addresses its frames carry.
 
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::links::rules::{
+use banquet_network::links::rules::{
     Action, BURST_BYTES, Direction, Disturbance, Protocol, Remote, Rule, Traffic,
 };
 use rand::{Rng, RngExt};

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::time::{Duration, Instant};
 
-use banquet_sdk_tools::internet::{Internet, is_local, within};
+use banquet_network::internet::{Internet, is_local, within};
 
 use super::packet::{Packet, Transport};
 use crate::network::addresses::{GATEWAY, NAME_SERVER, NETWORK, PREFIX};

@@ -3,9 +3,9 @@
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
+use banquet_network::internet::Internet;
 use banquet_sdk::link_control::{Effect, PeerRule};
 use banquet_sdk::{Delay, Links};
-use banquet_sdk_tools::internet::Internet;
 use etherparse::ArpOperation;
 
 use super::fabric::Destination::{Guest, Uplink};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
+use banquet_network::links::rules::Direction;
+use banquet_network::monitor::FIRST_EPHEMERAL_PORT;
 use banquet_sdk::monitor::Protocol;
-use banquet_sdk_tools::links::rules::Direction;
-use banquet_sdk_tools::monitor::FIRST_EPHEMERAL_PORT;
 
 use super::packet::{Packet, Transport};
 use crate::network::addresses::{

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::Result;
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::tasks;
+use banquet_system::files::remove_if_exists;
+use banquet_system::tasks;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};

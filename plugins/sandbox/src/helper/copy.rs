@@ -5,9 +5,9 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::if_exists;
-use banquet_sdk_tools::monitor::open_sockets;
-use banquet_sdk_tools::outside::archive::Rules;
+use banquet_network::monitor::open_sockets;
+use banquet_system::files::if_exists;
+use banquet_system::outside::archive::Rules;
 use rustix::thread::ThreadNameSpaceType;
 
 use super::failure::{Doing, Result, answer};

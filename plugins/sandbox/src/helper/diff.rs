@@ -2,7 +2,7 @@
 
 use std::os::fd::OwnedFd;
 
-use banquet_sdk_tools::encoding::unescape;
+use banquet_system::encoding::unescape;
 use rustix::fs::{Dir, FileType, Mode, OFlags, ResolveFlags, open, openat2};
 use rustix::io::Errno;
 use rustix::thread::ThreadNameSpaceType;

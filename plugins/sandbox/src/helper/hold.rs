@@ -6,7 +6,7 @@ use std::os::fd::OwnedFd;
 use std::process::ExitCode;
 
 use banquet_helper::holder::Holder;
-use banquet_sdk_tools::links::holders::kernel_cannot_delay;
+use banquet_network::links::holders::kernel_cannot_delay;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::retry_on_intr;
 use rustix::thread::{ThreadNameSpaceType, UnshareFlags};

@@ -7,7 +7,7 @@ use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 
-use banquet_sdk_tools::procfs::parse_stat;
+use banquet_system::procfs::parse_stat;
 use rustix::mount::{MountFlags, MountPropagationFlags, mount, mount_change};
 use rustix::process::{getegid, geteuid, pivot_root};
 use rustix::thread::UnshareFlags;

@@ -12,7 +12,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chroot, lchown, symlink};
 use std::path::Path;
 
-use banquet_sdk_tools::files::walk;
+use banquet_system::files::walk;
 use rustix::fs::{Access, AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags, access};
 use rustix::io::Errno;
 use rustix::thread::ThreadNameSpaceType;
@@ -48,7 +48,7 @@ enum Content {
 }
 
 pub fn save(socket: &OwnedFd, transfer: &Transfer) -> Result<()> {
-    let file = banquet_sdk_tools::private::create(&transfer.file).doing(transfer.file.display())?;
+    let file = banquet_system::private::create(&transfer.file).doing(transfer.file.display())?;
     enter(transfer)?;
     write_all(BufWriter::new(&file), transfer.keeper.own_users).doing("save the disk")?;
     answer(socket, &Answer::Done)

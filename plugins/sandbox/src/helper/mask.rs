@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use rustix::fs::{CWD, FileType, Mode, XattrFlags, mknodat, setxattr};
 
 /// Directories of the workstation that every instance has anew and empty.

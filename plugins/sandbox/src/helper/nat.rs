@@ -4,11 +4,11 @@
 use std::io;
 use std::net::Ipv4Addr;
 
-use banquet_sdk_tools::netlink::nftables::{
+use banquet_network::netlink::nftables::{
     self, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER, TCP, Table, UNEQUAL, compare,
     expression, load, meta, number, value,
 };
-use banquet_sdk_tools::netlink::{ACKNOWLEDGE, CREATE};
+use banquet_network::netlink::{ACKNOWLEDGE, CREATE};
 use rustix::net::netlink::NETFILTER;
 
 use super::netlink::Netlink;

@@ -4,7 +4,7 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
 
-use banquet_sdk_tools::netlink::{
+use banquet_network::netlink::{
     ACKNOWLEDGE, CREATE, EXCLUSIVE, attribute, error_codes, message, messages, text,
 };
 use rustix::net::{

@@ -6,7 +6,7 @@ use std::io::{self, BufReader, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use rustix::fs::{AtFlags, FileType, Gid, OFlags, Uid, chownat, fstat};
 use rustix::io::Errno;
 

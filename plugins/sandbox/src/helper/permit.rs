@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banquet_sdk_tools::internet::{is_local, within};
+use banquet_network::internet::{is_local, within};
 use rustix::fs::{CWD, Mode, OFlags, openat};
 
 use super::netlink::Netlink;

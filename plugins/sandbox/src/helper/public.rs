@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::os::fd::OwnedFd;
 use std::path::Path;
 
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::files::if_exists;
 use rustix::fs::{CWD, FsWord, fstatfs};
 use rustix::mount::MountAttrFlags;
 use rustix::process::{

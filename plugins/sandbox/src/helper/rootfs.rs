@@ -6,8 +6,8 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::encoding::escape;
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::encoding::escape;
+use banquet_system::files::remove_if_exists;
 use rustix::fs::{CWD, OFlags, XattrFlags, setxattr};
 use rustix::mount::{MountAttrFlags, UnmountFlags, unmount};
 use rustix::process::{fchdir, pivot_root};

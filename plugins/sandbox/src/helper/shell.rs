@@ -6,7 +6,7 @@ use std::fs;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode};
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use rustix::process::{WaitOptions, WaitStatus, getegid, geteuid, waitpid};
 use rustix::thread::{
     Gid, ThreadNameSpaceType, Uid, set_thread_groups, set_thread_res_gid, set_thread_res_uid,

@@ -98,7 +98,7 @@ impl Member {
 /// Whether this process may mount and make namespaces as it is (capability `SYS_ADMIN`).
 pub fn is_admin() -> bool {
     const SYS_ADMIN: u64 = 1 << 21;
-    banquet_sdk_tools::procfs::has_capabilities(SYS_ADMIN)
+    banquet_system::procfs::has_capabilities(SYS_ADMIN)
 }
 
 /// Makes a user namespace in which this process is `inside` (user and group).

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::{fs, io};
 
-use banquet_sdk_tools::encoding::escape;
-use banquet_sdk_tools::files::if_exists;
+use banquet_system::encoding::escape;
+use banquet_system::files::if_exists;
 use rustix::fs::CWD;
 use rustix::process::fchdir;
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use banquet_macros::async_trait;
+use banquet_network::links::holders;
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown};
 use banquet_sdk::{
@@ -12,11 +13,10 @@ use banquet_sdk::{
     Orphan, Peers, PluginInfo, Power, Residue, Result, Routes, SnapshotControl, Snapshots, State,
     Status, WeakSetting,
 };
-use banquet_sdk_tools::links::holders;
-use banquet_sdk_tools::outside::file::{INSTANT, within};
-use banquet_sdk_tools::outside::root::Root;
-use banquet_sdk_tools::procfs::stat_of;
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::settings::weaker;
+use banquet_sdk_tools::shell::peer_files::root::Root;
+use banquet_system::outside::file::{INSTANT, within};
+use banquet_system::procfs::stat_of;
 use rustix::process::Signal;
 
 use super::client::{Call, Helper, receive};
@@ -527,7 +527,7 @@ impl Monitoring for SandboxDriver {
 
 /// What the kernel takes of a name: 64 bytes.
 fn host_name(name: &str) -> String {
-    let name = banquet_sdk_tools::peer_files::to_one_name(name);
+    let name = banquet_sdk_tools::shell::peer_files::to_one_name(name);
     name[..name.floor_char_boundary(64)].to_owned()
 }
 

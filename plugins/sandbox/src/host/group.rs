@@ -7,11 +7,11 @@ use std::io::{Read, Seek, Write};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
+use banquet_network::internet::Internet;
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::internet::Internet;
-use banquet_sdk_tools::procfs::parse_routes;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::files::remove_if_exists;
+use banquet_system::procfs::parse_routes;
+use banquet_system::tasks::spawn_blocking;
 use serde::{Deserialize, Serialize};
 
 use super::client::Helper;
@@ -104,9 +104,9 @@ impl Group {
         let path = Self::path(cx);
         let opening = spawn_blocking(move || {
             if let Some(directory) = path.parent() {
-                banquet_sdk_tools::private::directory(directory)?;
+                banquet_system::private::directory(directory)?;
             }
-            let mut file = banquet_sdk_tools::private::options()
+            let mut file = banquet_system::private::options()
                 .read(true)
                 .write(true)
                 .create(true)
@@ -231,7 +231,7 @@ impl Group {
         if text == known {
             return Ok(());
         }
-        Ok(banquet_sdk_tools::private::replace(&path, text.as_bytes())?)
+        Ok(banquet_system::private::replace(&path, text.as_bytes())?)
     }
 
     /// Opens the way out of the group of `keeper`, unless it is open.

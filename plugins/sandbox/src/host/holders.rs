@@ -4,9 +4,9 @@ use std::process::Command;
 use std::sync::OnceLock;
 
 use banquet_macros::async_trait;
+use banquet_network::links::holders::{self, Holder, Launcher};
+use banquet_network::monitor::Stack;
 use banquet_sdk::{Context, Error, Result, State};
-use banquet_sdk_tools::links::holders::{self, Holder, Launcher};
-use banquet_sdk_tools::monitor::Stack;
 
 use super::client::Helper;
 use super::processes;

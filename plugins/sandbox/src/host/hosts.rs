@@ -6,8 +6,8 @@ use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 
 use banquet_sdk::{Error, Peers, Result};
-use banquet_sdk_tools::outside::file::{read_from, regular};
-use banquet_sdk_tools::peer_files::is_one_name;
+use banquet_sdk_tools::shell::peer_files::is_one_name;
+use banquet_system::outside::file::{read_from, regular};
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, ResolveFlags, openat, openat2, renameat, unlinkat};
 
 use crate::wire::Process;
@@ -29,7 +29,7 @@ pub fn write(init: Process, peers: &Peers, own: Option<(String, Ipv4Addr)>) -> R
     // What is missing, or no regular file, is made anew.
     let text = match file.map(File::from).map(regular) {
         Ok(Ok(file)) => {
-            banquet_sdk_tools::text::from_bytes(read_from(&file, LARGEST).map_err(failed)?)
+            banquet_system::text::from_bytes(read_from(&file, LARGEST).map_err(failed)?)
         }
         _ => String::new(),
     };

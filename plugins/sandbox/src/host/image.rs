@@ -7,10 +7,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::tasks::spawn_blocking;
-
-use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
-use banquet_sdk_tools::outside::file::own_directory;
+use banquet_system::outside::archive::{Rules, unpack_all};
+use banquet_system::outside::file::own_directory;
+use banquet_system::tasks::spawn_blocking;
 
 use crate::archive;
 

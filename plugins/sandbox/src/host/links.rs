@@ -1,12 +1,12 @@
 //! Network faults of a sandbox. The kitchen sends netlink messages into its network namespace.
 
 use banquet_macros::async_trait;
+use banquet_network::addresses::parse_address;
+use banquet_network::links::rules::derive_rules;
+use banquet_network::links::{holders, kernel, shared_limits};
+use banquet_network::monitor::{LocalStack, Sockets, open_sockets_of};
 use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::{Context, Error, Links, Network, PortStream, Result, State};
-use banquet_sdk_tools::addresses::parse_address;
-use banquet_sdk_tools::links::rules::derive_rules;
-use banquet_sdk_tools::links::{holders, kernel, shared_limits};
-use banquet_sdk_tools::monitor::{LocalStack, Sockets, open_sockets_of};
 
 use super::client::{Helper, UNEXPECTED};
 use super::holders::{HolderProcesses, check};

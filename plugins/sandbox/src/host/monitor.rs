@@ -5,9 +5,9 @@ use std::io;
 use std::net::Ipv4Addr;
 
 use banquet_macros::async_trait;
+use banquet_network::monitor::{LocalStack, Probe};
 use banquet_sdk::monitor::{Ending, Endpoint, Flow, Monitor, Reading, Traffic};
 use banquet_sdk::{Context, Result, State, Status};
-use banquet_sdk_tools::monitor::{LocalStack, Probe};
 
 use super::client::Helper;
 use super::group::Keeper;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::net::Ipv4Addr;
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 
 /// The first name server that the workstation asks.
 pub fn server() -> Option<Ipv4Addr> {

@@ -9,7 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::tasks::spawn_blocking;
 
 use crate::archive;
 use crate::wire::Owned;
@@ -47,7 +47,7 @@ pub async fn of_archive(cx: &Context, rootfs: &str, unpacked: &Path) -> Result<O
         if !list.exists() {
             let text = serde_json::to_vec(&read_owners(archive::open(&path)?)?)?;
             // Several members can get here at once.
-            banquet_sdk_tools::files::replace(&list, &text)?;
+            banquet_system::files::replace(&list, &text)?;
         }
         io::Result::Ok(list)
     });

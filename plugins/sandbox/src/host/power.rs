@@ -3,9 +3,9 @@
 use std::net::Ipv4Addr;
 
 use banquet_macros::async_trait;
+use banquet_network::internet::Internet;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::internet::Internet;
 use rustix::process::Signal;
 
 use super::driver::{LayerSource, SandboxDriver};

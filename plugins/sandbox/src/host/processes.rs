@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::procfs::{process_ids, stat_of};
+use banquet_system::procfs::{process_ids, stat_of};
 use rustix::process::{Signal, pidfd_send_signal};
 
 use crate::labels::{self, Labels};

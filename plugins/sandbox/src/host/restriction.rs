@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error};
-use banquet_sdk_tools::os::quote;
+use banquet_system::os::quote;
 
 use super::client::{Helper, receive};
 use crate::apparmor::{apparmor_profile, profile_name};

@@ -1,7 +1,7 @@
 //! Finds the processes of an instance from its state.
 
 use banquet_sdk::{Context, Error, Result, State, Status};
-use banquet_sdk_tools::procfs::stat_of;
+use banquet_system::procfs::stat_of;
 
 use super::group::Keeper;
 use super::keys;

@@ -5,7 +5,7 @@ use std::fs;
 use std::ops::Range;
 use std::process::Stdio;
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use rustix::process::{getegid, geteuid};
 use serde::{Deserialize, Serialize};
 use tokio::process::Command;

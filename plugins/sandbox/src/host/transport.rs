@@ -13,10 +13,9 @@ use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, LoginCommand, Output, PluginInfo, PortStream,
     Result, State, Stdin, Stream, Transport,
 };
-use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
-use banquet_sdk_tools::process::LineWriter;
-use banquet_sdk_tools::shell::unlisted;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::outside::archive::{LeftOut, Rules};
+use banquet_system::process::{LineWriter, unlisted};
+use banquet_system::tasks::spawn_blocking;
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
@@ -149,7 +148,7 @@ impl Sandbox {
             forward(err, Stream::Err, output, watch)
         );
         let status = answer?;
-        banquet_sdk_tools::Owner::record_exit(status);
+        banquet_system::Owner::record_exit(status);
         out?;
         err?;
         Ok(status)

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Connection, Driver, Exec, Transport};
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 use banquet_test_kit::needs;
 
 use crate::support::{gone, project};

@@ -44,7 +44,7 @@ async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
                 Arc::new(SandboxTransport::new(helper())),
                 Arc::new(Section::default()),
             ));
-            let set = banquet_sdk_tools::links::set(driver, &a.cx, &mut a.state, wanted, &[]);
+            let set = banquet_network::links::set(driver, &a.cx, &mut a.state, wanted, &[]);
             set.await.unwrap();
             let whole = wanted.is_empty();
             let [a, b, c] = &members[..] else {

@@ -3,7 +3,7 @@
 use std::process::{Child, Command, Stdio};
 
 use banquet_sdk::Exec;
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 use banquet_test_kit::needs;
 use serde_json::json;
 

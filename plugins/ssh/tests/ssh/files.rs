@@ -88,7 +88,7 @@ async fn a_command_runs_as_another_user() {
         .unwrap();
     let mut exec = Exec::new("printf \"$(id -un) $V\"").var("V", "a b");
     exec.user = Some("nobody".into());
-    let text = banquet_sdk_tools::process::Collect::default();
+    let text = banquet_system::process::Collect::default();
     assert_eq!(connection.exec(&exec, &text).await.unwrap().0, 0);
     assert_eq!(text.into_parts().0, "nobody a b\n");
 }

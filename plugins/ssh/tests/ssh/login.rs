@@ -4,8 +4,8 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use banquet_sdk::{Exec, State, Transport};
-use banquet_sdk_tools::process::Collect;
 use banquet_ssh::Ssh;
+use banquet_system::process::Collect;
 use banquet_test_kit::needs;
 use russh::keys::ssh_key::LineEnding;
 use russh::keys::{Algorithm, PrivateKey};

@@ -4,8 +4,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::tool::file_name;
-use banquet_sdk_tools::{files, lookup, private};
+use banquet_sdk_tools::tool::{file_name, lookup};
+use banquet_system::{files, private};
 use serde_json::Value;
 
 use super::Deployment;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use super::Deployment;
 use super::place::Place;

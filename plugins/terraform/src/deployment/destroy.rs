@@ -1,7 +1,7 @@
 //! Removes members, or all resources and then the workspace and the deployment's files.
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::files;
+use banquet_system::files;
 
 use super::Deployment;
 use super::backups::LOST_STATE;

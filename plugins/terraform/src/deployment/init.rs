@@ -1,7 +1,7 @@
 //! Installs a deployment's providers and modules, and creates its workspace.
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::{files, private};
+use banquet_system::{files, private};
 
 use super::Deployment;
 use super::calls::{WORKSPACE_VARIABLE, show_nothing};

@@ -1,7 +1,7 @@
 //! Chooses the variables of a call: today's for a converge, and those of the last apply for all else.
 
 use banquet_sdk::Result;
-use banquet_sdk_tools::cloud::key::{KeyPair, KeyType};
+use banquet_sdk_tools::provider::cloud::key::{KeyPair, KeyType};
 use serde_json::{Map, Value, json};
 
 use super::Deployment;

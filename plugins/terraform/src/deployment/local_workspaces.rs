@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files;
+use banquet_system::files;
 use serde_json::Value;
 
 use super::place::Place;
@@ -75,7 +75,7 @@ impl LocalWorkspaces {
 
     pub fn label(&self, name: &str, place: &Place) -> std::io::Result<()> {
         // The state has variables and outputs in clear text.
-        banquet_sdk_tools::private::hide_from_git(&self.directory(name));
+        banquet_system::private::hide_from_git(&self.directory(name));
         std::fs::write(self.directory(name).join(OWNER_FILE), place.id())
     }
 

@@ -17,7 +17,7 @@ pub(crate) mod recovery;
 use std::time::Duration;
 
 use banquet_sdk::{Changes, Context, Error, Result};
-use banquet_sdk_tools::{files, private};
+use banquet_system::{files, private};
 
 use crate::settings::Module;
 use crate::tool::lock::{self, Access, try_lock};

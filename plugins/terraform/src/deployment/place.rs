@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Identity, Result};
-use banquet_sdk_tools::files;
+use banquet_system::files;
 
 /// In a copy of a project, the kitchen sets aside the directories of `.kitchen` with this beginning.
 pub(crate) const DIRECTORY: &str = "kitchen-terraform";

@@ -1,7 +1,7 @@
 //! The file of a deployment. It has all that `destroy` needs, even without a configuration.
 
 use banquet_sdk::{Changes, Context, Error, ErrorKind, Identity, Result};
-use banquet_sdk_tools::{private, versioned};
+use banquet_system::{private, versioned};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -123,7 +123,7 @@ impl Record {
     pub fn read(place: &Place) -> Result<Option<Self>> {
         let path = place.record_file();
         let failed = |error: String| Error::machine(format!("read {}: {error}", path.display()));
-        let bytes = banquet_sdk_tools::files::if_exists(std::fs::read(&path));
+        let bytes = banquet_system::files::if_exists(std::fs::read(&path));
         let Some(bytes) = bytes.map_err(|it| failed(it.to_string()))? else {
             return Ok(None);
         };

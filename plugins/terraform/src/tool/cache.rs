@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::{files, private};
+use banquet_system::{files, private};
 
 use super::lock::{Access, try_lock, wait_for};
 

@@ -6,7 +6,8 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::{files, os, process, tool};
+use banquet_sdk_tools::tool;
+use banquet_system::{files, os, process};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +19,7 @@ pub(crate) const PROGRAMS: [&str; 2] = ["terraform", "tofu"];
 pub(crate) fn find(client: Option<&str>, last: Option<&str>, root: &Path) -> Result<PathBuf> {
     let Some(client) = client else {
         let last = last.filter(|name| PROGRAMS.contains(name));
-        let found = last.into_iter().chain(PROGRAMS).find_map(tool::on_path);
+        let found = last.into_iter().chain(PROGRAMS).find_map(os::on_path);
         let missing = || Error::unsupported("neither terraform nor tofu is in the PATH");
         return found.ok_or_else(|| missing().hint(INSTALL));
     };
@@ -27,7 +28,7 @@ pub(crate) fn find(client: Option<&str>, last: Option<&str>, root: &Path) -> Res
     if client.contains(std::path::is_separator) {
         return tool::needs(&in_project, INSTALL);
     }
-    tool::needs(client, INSTALL).or_else(|error| tool::on_path(&in_project).ok_or(error))
+    tool::needs(client, INSTALL).or_else(|error| os::on_path(&in_project).ok_or(error))
 }
 
 /// The name of the program, for messages.
@@ -38,7 +39,7 @@ pub(crate) fn name(program: &Path) -> String {
 /// The name if the `PATH` leads to this program, and otherwise its quoted path.
 pub(crate) fn name_for_shell(program: &Path) -> String {
     let name = name(program);
-    if tool::on_path(&name).as_deref() == Some(program) {
+    if os::on_path(&name).as_deref() == Some(program) {
         name
     } else {
         os::quote(&program.to_string_lossy()).into()

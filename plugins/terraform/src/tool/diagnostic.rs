@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use banquet_sdk::{Error, ErrorKind};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use regex::Regex;
 use serde::Deserialize;
 

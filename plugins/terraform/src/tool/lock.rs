@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::{os, private};
+use banquet_system::{os, private};
 
 pub(crate) const INTERVAL: Duration = Duration::from_millis(10);
 /// A wait that takes longer is shown.

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Line, Output, Result, Stream};
-use banquet_sdk_tools::{cleanup, files, os, private, process, text};
+use banquet_system::{cleanup, files, os, private, process, text};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use tokio::process::{Child, ChildStdin, Command};

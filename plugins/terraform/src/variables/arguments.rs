@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::private;
-use banquet_sdk_tools::text::unquoted;
 use banquet_sdk_tools::tool::file_name;
+use banquet_system::private;
+use banquet_system::text::unquoted;
 use serde_json::{Map, Value};
 
 use super::declarations::Declarations;

@@ -18,7 +18,7 @@ use std::sync::LazyLock;
 
 use banquet_sdk::lenient::List;
 use banquet_sdk::{Context, Error, LocalPath, Result, Section};
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 use regex::Regex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Names the values of kitchen.yml that the module does not get.
 
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 
 use super::snapshot::Snapshot;
 use super::syntax::parse_value;

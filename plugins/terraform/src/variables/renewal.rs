@@ -2,8 +2,8 @@
 //! would not find the resources and would forget them, so the old value is the rule.
 
 use banquet_sdk::Context;
-use banquet_sdk_tools::Secrets;
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::Secrets;
+use banquet_system::text::unquoted;
 use serde_json::Value;
 
 use super::Variables;

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::{files, lookup, process};
+use banquet_sdk_tools::tool::lookup;
+use banquet_system::{files, process};
 use serde::{Deserialize, Serialize};
 
 use super::declarations::Declarations;

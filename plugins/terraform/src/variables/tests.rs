@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::Identity;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::json;
 use tempfile::TempDir;
 

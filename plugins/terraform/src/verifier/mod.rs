@@ -9,7 +9,7 @@ use banquet_sdk::{
     CaseStatus, Connection, Context, Error, ErrorKind, Finding, LocalPath, Placement, PluginInfo,
     Result, Section, State, TestCase, Tests, Verifier,
 };
-use banquet_sdk_tools::lookup::tests_in;
+use banquet_sdk_tools::tool::lookup::tests_in;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};

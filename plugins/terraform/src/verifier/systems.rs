@@ -5,7 +5,7 @@ use std::path::Path;
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::files;
+use banquet_system::files;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

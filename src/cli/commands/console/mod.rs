@@ -7,7 +7,7 @@ use std::io::{self, Write};
 
 use banquet_core::plan::{Subject, title};
 use banquet_core::state::ClusterRecord;
-use banquet_sdk_tools::os::terminal::has_hung_up;
+use banquet_system::os::terminal::has_hung_up;
 use clap::Args;
 
 use crate::cli::args::{Common, Names};

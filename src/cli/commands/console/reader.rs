@@ -87,7 +87,7 @@ impl Terminal {
         if self.editor.add_history_entry(line).unwrap_or(false) {
             // Its own mode is private; one of an earlier version need not be.
             if let Ok(file) = std::fs::File::open(&self.history) {
-                banquet_sdk_tools::private::close(&self.history, &file);
+                banquet_system::private::close(&self.history, &file);
             }
             let _ = self.editor.append_history(&self.history);
         }

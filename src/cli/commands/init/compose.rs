@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 use banquet_core::config::{self, Problem};
-use banquet_sdk_tools::compose::{Lifetime, Outline, Project, Service, read_outline};
+use banquet_stack::compose::{Lifetime, Outline, Project, Service, read_outline};
 use serde_json::json;
 
 use crate::cli::error::CliError;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_core::plan::context_of;
 use banquet_core::state::Project;
 use banquet_sdk::{Context, Finding, Identity, State};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use crate::cli::error::CliError;
 use crate::cli::runtime::runtime;

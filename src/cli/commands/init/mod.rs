@@ -8,8 +8,8 @@ mod driver;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::private;
-use banquet_sdk_tools::text::from_bytes;
+use banquet_system::private;
+use banquet_system::text::from_bytes;
 use clap::Args;
 
 use crate::cli::error::CliError;

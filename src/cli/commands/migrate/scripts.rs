@@ -93,5 +93,5 @@ pub fn text(path: &Path) -> Option<String> {
         return None;
     }
     let bytes = std::fs::read(path).ok()?;
-    Some(banquet_sdk_tools::text::from_bytes(&bytes))
+    Some(banquet_system::text::from_bytes(&bytes))
 }

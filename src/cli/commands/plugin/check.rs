@@ -101,7 +101,7 @@ fn examples(check: &Check, kind: Kind, registry: &Registry) -> Result<Examples, 
 }
 
 fn read_examples(path: &Path) -> Result<Examples, Box<dyn std::error::Error>> {
-    let text = banquet_sdk_tools::text::decode(&std::fs::read(path)?)?;
+    let text = banquet_system::text::decode(&std::fs::read(path)?)?;
     Ok(banquet_yaml::from_str(&text, banquet_yaml::Dialect::Psych)?)
 }
 

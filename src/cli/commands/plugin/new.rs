@@ -113,7 +113,7 @@ fn write(path: &Path, text: &str) -> Result<(), CliError> {
     if let Some(directory) = path.parent() {
         fs::create_dir_all(directory).map_err(wrong)?;
     }
-    let mut options = banquet_sdk_tools::os::options_with_mode(0o755);
+    let mut options = banquet_system::os::options_with_mode(0o755);
     options.write(true).create_new(true);
     let mut file = options.open(path).map_err(wrong)?;
     file.write_all(text.as_bytes()).map_err(wrong)

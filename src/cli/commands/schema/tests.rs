@@ -223,7 +223,7 @@ fn every_known_key_is_in_the_schema_with_a_description() {
 }
 
 fn kitchen_files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
-    let found = banquet_sdk_tools::files::with_extension(folder, "yml").expect("a folder");
+    let found = banquet_system::files::with_extension(folder, "yml").expect("a folder");
     assert!(found.len() > 30, "{found:?}");
     found
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_core::plan::{Command, Facts, Options, Plan};
 use banquet_core::reuse::{Files, Marks, Point, Stage, stages};
-use banquet_sdk_tools::os::is_remote;
+use banquet_system::os::is_remote;
 use notify::{Event, RecommendedWatcher, RecursiveMode, Watcher};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -201,9 +201,7 @@ impl<'a> Changes<'a> {
                 .extend(source.path.parent().map(PathBuf::from));
             hashes.insert(
                 (format!("file {}", source.shown), false),
-                banquet_sdk_tools::text::from_bytes(
-                    std::fs::read(&*source.path).unwrap_or_default(),
-                ),
+                banquet_system::text::from_bytes(std::fs::read(&*source.path).unwrap_or_default()),
             );
         }
         for task in &plan.tasks {

@@ -8,9 +8,8 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::os;
-use banquet_sdk_tools::os::terminal::Signals;
-use banquet_sdk_tools::process;
+use banquet_system::os::terminal::Signals;
+use banquet_system::{os, process};
 use clap::Args;
 use tokio::process::{Child, Command};
 

@@ -13,7 +13,7 @@ use crate::report::lines::text::{minutes, nonzero_counts, safe};
 use banquet_core::run::Outcome;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_sdk::CaseStatus;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 
 /// Bytes of a summary file. GitHub refuses one of more than a mebibyte as a whole.
 const LARGEST: u64 = 1_000_000;

@@ -2,7 +2,7 @@
 
 use banquet_core::record::MaskedCopy;
 use banquet_core::verdict::{Ended, Part, Subject, Test};
-use banquet_sdk_tools::encoding::url_path;
+use banquet_system::encoding::url_path;
 use maud::{Markup, html};
 
 use super::failures::{self, Card};

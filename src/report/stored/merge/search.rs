@@ -7,7 +7,7 @@ use banquet_core::event::{Event, EventKind, Shard};
 use banquet_core::explore::Exploration;
 use banquet_core::record::{Entry, Follower, Provenance, Runs};
 use banquet_core::verdict::Verdict;
-use banquet_sdk_tools::files;
+use banquet_system::files;
 use jiff::Timestamp;
 
 use crate::report::stored::replay::Replay;
@@ -97,7 +97,7 @@ fn attempt_path(runs: &Path, number: usize, of: usize) -> PathBuf {
 
 /// Stores the start of a shard. Call it before the configuration is read: a refused run leaves only this.
 pub fn store_attempt(runs: &Path, number: usize, of: usize) -> io::Result<()> {
-    banquet_sdk_tools::private::write(
+    banquet_system::private::write(
         &attempt_path(runs, number, of),
         Timestamp::now().to_string().as_bytes(),
     )

@@ -11,9 +11,9 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use banquet_network::netlink::{DUMP, find_attribute, message, messages, word};
 use banquet_sdk::link_control::Mac;
-use banquet_sdk_tools::netlink::{DUMP, find_attribute, message, messages, word};
-use banquet_sdk_tools::procfs::stat_of;
+use banquet_system::procfs::stat_of;
 use rustix::io::Errno;
 use rustix::net::{self, AddressFamily, Protocol, RecvFlags, SendFlags, SocketFlags, SocketType};
 use rustix::thread::{self, CpuSet, LinkNameSpaceType};

@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_network::links::SharedLimit;
+use banquet_network::links::rules::{Rule, derive_rules};
 use banquet_sdk::Links;
 use banquet_sdk::link_control::{Mac, PeerRule};
-use banquet_sdk_tools::links::SharedLimit;
-use banquet_sdk_tools::links::rules::{Rule, derive_rules};
 
 /// The faults of one host.
 #[derive(Clone, Default)]

@@ -5,9 +5,9 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_network::links::SharedLimit;
 use banquet_sdk::link_control::{self, PeerRule};
 use banquet_sdk::{Delay, Filter, Links};
-use banquet_sdk_tools::links::SharedLimit;
 
 use super::network::Host::{self, Bystander, Member, Peer};
 use super::network::{DNS_PORT, Faults, SERVICE_PORT};

@@ -1,7 +1,7 @@
 //! Commands on a connection, with their output collected.
 
 use banquet_sdk::{Connection, Exec, ExitStatus};
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 
 /// Returns the exit status, standard output and standard error of a command.
 pub async fn run(connection: &dyn Connection, exec: &Exec) -> (ExitStatus, String, String) {

@@ -110,7 +110,7 @@ impl Lab {
     /// The number of leases of the projects that have entered it.
     pub fn lease_count(&self) -> usize {
         let leases = self.directory.join("banquet/leases/metal");
-        banquet_sdk_tools::files::with_extension(&leases, "lease")
+        banquet_system::files::with_extension(&leases, "lease")
             .expect("the leases")
             .len()
     }

@@ -1,6 +1,6 @@
 //! Reads the value of `compose`, at the top of the file or on a platform.
 
-use banquet_sdk_tools::compose::{CopyOptions, Project};
+use banquet_stack::compose::{CopyOptions, Project};
 use serde_json::Value as Json;
 
 use crate::config::file_keys::COMPOSE_KEYS;

@@ -10,9 +10,7 @@ mod variant;
 use std::collections::HashSet;
 use std::path::Path;
 
-use banquet_sdk_tools::compose::{
-    CopyOptions, NAME, Outline, Project, read_outline, unused_variables,
-};
+use banquet_stack::compose::{CopyOptions, NAME, Outline, Project, read_outline, unused_variables};
 use serde_json::json;
 
 use self::variant::Variant;

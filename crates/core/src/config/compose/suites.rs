@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use banquet_sdk_tools::compose::{NAME, Service};
+use banquet_stack::compose::{NAME, Service};
 use serde_json::json;
 
 use super::variant::Variant;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use banquet_sdk_tools::compose::{CopyOptions, Outline, Project, ProjectRelease};
-use banquet_sdk_tools::release::find_release;
+use banquet_stack::compose::{CopyOptions, Outline, Project, ProjectRelease};
+use banquet_stack::release::find_release;
 use serde_json::{Value, json};
 
 use crate::config::source::Span;

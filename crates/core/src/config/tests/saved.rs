@@ -304,7 +304,7 @@ fn files_with_a_similar_name_are_reported() {
         ".kitchen.local.yaml",
         "kitchen.yml.local",
     ] {
-        if banquet_sdk_tools::os::file_name_key(name) == "kitchen.yml" {
+        if banquet_system::os::file_name_key(name) == "kitchen.yml" {
             continue;
         }
         let config = read(&[("kitchen.yml", "driver: a"), (name, "driver: b")]).unwrap();

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banquet_sdk_tools::compose::Outline;
+use banquet_stack::compose::Outline;
 
 use super::target::{Cast, Extent, Target};
 use crate::explore::results::{Service, ServiceMap};

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashSet;
 use std::time::Duration;
 
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::files::remove_if_exists;
 
 use super::describe::{Describer, describe_delay};
 use super::judge::{Symptom, needs_control};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 
-use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::escapes;
 use indexmap::IndexMap;
 
 use crate::explore::experiments::script::Phase;

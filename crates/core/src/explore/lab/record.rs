@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use banquet_sdk::names::RunId;
 use banquet_sdk::{CaseStatus, TestCase};
-use banquet_sdk_tools::{Secrets, private};
+use banquet_system::{Secrets, private};
 use jiff::Timestamp;
 
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use serde_json::json;
 
 use crate::Session;

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use banquet_sdk_tools::compose::Project;
-use banquet_sdk_tools::files::remove_if_exists;
-use banquet_sdk_tools::private;
+use banquet_stack::compose::Project;
+use banquet_system::files::remove_if_exists;
+use banquet_system::private;
 use serde_json::{Value, json};
 
 use super::secrets::HiddenValues;

@@ -1,6 +1,6 @@
 //! Repeats a broken promise on new machines, and files the finding with the simplest test that shows it.
 
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_system::files::remove_if_exists;
 
 use super::judge::{describe, find_doubt, has_damaged_work};
 use super::promises::REDEPLOY;

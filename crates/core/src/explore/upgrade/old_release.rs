@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use banquet_sdk::releases::Release;
-use banquet_sdk_tools::release::{CodeReader, find_release, list_exports, remove_export};
+use banquet_stack::release::{CodeReader, find_release, list_exports, remove_export};
 
 use crate::config::Problem;
 

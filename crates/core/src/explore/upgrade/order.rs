@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use banquet_stack::compose::Lifetime;
+
 use crate::explore::results::{ServiceMap, Upgrade};
 use crate::explore::stack::Stack;
-use banquet_sdk_tools::compose::Lifetime;
 
 /// The changed members of one service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -124,7 +124,7 @@ impl Instance {
     /// Whether the key `compose` has made it.
     pub fn is_compose_service(&self) -> bool {
         // The key sets `projects`. Without it, the driver is a user's own plugin of that name.
-        self.driver.name == banquet_sdk_tools::compose::NAME
+        self.driver.name == banquet_stack::compose::NAME
             && self.driver.section.values.contains_key("projects")
     }
 

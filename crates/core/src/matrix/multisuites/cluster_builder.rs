@@ -3,9 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use banquet_system::os::file_name_key;
 use indexmap::IndexSet;
-
-use banquet_sdk_tools::os::file_name_key;
 
 use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::{expand_home, normalize};
+use banquet_system::files::{expand_home, normalize};
 use serde_json::{Map, Value, json};
 
 use crate::config::Config;

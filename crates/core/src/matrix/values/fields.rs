@@ -376,5 +376,5 @@ pub fn unknown(what: &str, key: &str, entry: &Entry, sources: &Sources) -> Probl
 
 /// The reason of a [`ParseError`] as a sentence.
 pub fn sentence(reason: &str) -> String {
-    format!("{}.", banquet_sdk_tools::text::capitalize(reason))
+    format!("{}.", banquet_system::text::capitalize(reason))
 }

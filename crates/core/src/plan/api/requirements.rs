@@ -1,8 +1,8 @@
 //! The service with which a step checks, before the run, that it has all that it needs.
 
 use banquet_sdk::{Context, Error, PathKind};
-use banquet_sdk_tools::release::find_release;
 use banquet_sdk_tools::settings::missing;
+use banquet_stack::release::find_release;
 
 use super::abilities::Abilities;
 use super::fault::DescribeFault;

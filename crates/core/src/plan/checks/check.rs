@@ -2,9 +2,9 @@
 //! single instance also belongs in `screening.rs`.
 
 use banquet_sdk::{Context, Error, Power, Section};
-use banquet_sdk_tools::lookup::look_up;
-use banquet_sdk_tools::release::find_release;
 use banquet_sdk_tools::settings::missing_of;
+use banquet_sdk_tools::tool::lookup::look_up;
+use banquet_stack::release::find_release;
 
 use super::living::absent;
 use super::maker::Maker;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::Tests;
-use banquet_sdk_tools::lookup::shown;
+use banquet_sdk_tools::tool::lookup::shown;
 
 use super::negations::ignored_negations;
 use crate::matrix::{Action, Cluster, Form, Instance, Kind, Step, StepNode};

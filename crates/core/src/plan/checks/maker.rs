@@ -120,7 +120,7 @@ impl Maker {
     pub fn run(&self, step: &Step) -> Option<Obstacle> {
         let local = Local::of_step(step)?;
         let text = &step.text;
-        if let Some(problem) = banquet_sdk_tools::os::find_shell_problem(local.command) {
+        if let Some(problem) = banquet_system::os::find_shell_problem(local.command) {
             return Some(Obstacle::new(format!("`{text}`: {problem}"), Vec::new()).in_files());
         }
         let (key, reason) = local.missing(&self.root)?;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::lookup::{files_in, shown};
-use banquet_sdk_tools::os::find_lossy_operator;
-use banquet_sdk_tools::script::IgnoredFailure;
+use banquet_sdk_tools::shell::script::IgnoredFailure;
+use banquet_sdk_tools::tool::lookup::{files_in, shown};
+use banquet_system::os::find_lossy_operator;
 use serde_json::Value;
 
 use crate::matrix::{Action, Instance, Step};

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Discard};
-use banquet_sdk_tools::private;
 use banquet_sdk_tools::shell::Commands;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::private;
+use banquet_system::tasks::spawn_blocking;
 use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};

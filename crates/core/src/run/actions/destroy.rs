@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Driver, ErrorKind, State};
-use banquet_sdk_tools::cleanup;
+use banquet_system::cleanup;
 use futures::FutureExt;
 use tokio::time::Instant;
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Peers, State};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
+use banquet_system::process::Collect;
 use futures::StreamExt;
 
 use crate::event::{Cause, Failure, Outcome};

@@ -2,9 +2,10 @@
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Context, State, Stdin};
-use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::unlisted::{RUN, VARIABLE};
-use banquet_sdk_tools::{first_line, login, os, process};
+use banquet_sdk_tools::shell::script::Host;
+use banquet_sdk_tools::shell::{first_line, login};
+use banquet_system::process::unlisted::{RUN, VARIABLE};
+use banquet_system::{os, process};
 use serde_json::Value;
 
 use super::hook_settings::{Hook, hooks};
@@ -85,7 +86,7 @@ impl Hook {
 fn text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        other => banquet_sdk_tools::text::unquoted(other),
+        other => banquet_system::text::unquoted(other),
     }
 }
 

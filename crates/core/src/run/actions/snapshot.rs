@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use banquet_sdk::power_control::Switch;
 use banquet_sdk::{DiskAction, Power, Snapshots, Status};
-use banquet_sdk_tools::tasks::join_all;
-use banquet_sdk_tools::{lookup, private};
+use banquet_sdk_tools::tool::lookup;
+use banquet_system::private;
+use banquet_system::tasks::join_all;
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};

@@ -2,8 +2,8 @@
 
 use std::net::IpAddr;
 
-use banquet_sdk_tools::addresses::parse_address;
-use banquet_sdk_tools::links::tap::Tap;
+use banquet_network::addresses::parse_address;
+use banquet_network::links::tap::Tap;
 
 use super::handles::Machine;
 use crate::event::Failure;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk_tools::Owner;
+use banquet_system::Owner;
 use tokio::time::Instant;
 
 use super::job::Job;

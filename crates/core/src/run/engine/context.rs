@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use banquet_sdk::project_copy::{AWAITED_EXIT, HAS_HOST_PORTS, IS_EXPLORATION};
 use banquet_sdk::{Context, Environment, Section, State};
-use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::shell::{ERREXIT_VARIABLE, GATE_VARIABLE};
+use banquet_system::Gather;
 
 use super::expression::has_expressions;
 use super::job::Job;

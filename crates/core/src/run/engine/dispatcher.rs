@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use banquet_sdk::names::RunId;
-use banquet_sdk_tools::Owner;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::Owner;
+use banquet_system::tasks::spawn_blocking;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use tokio::sync::mpsc;
@@ -244,7 +244,7 @@ impl Dispatcher<'_> {
             subjects[index] = Some(summary);
         }
         // Closed connections may still have a shell to delete.
-        banquet_sdk_tools::cleanup::settled().await;
+        banquet_system::cleanup::settled().await;
     }
 
     /// Says what a task that was dropped in the midst of its work has left broken.

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use banquet_sdk_tools::login::NOT_PREPARED;
+use banquet_sdk_tools::shell::login::NOT_PREPARED;
 use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 

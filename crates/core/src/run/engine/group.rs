@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::cleanup;
+use banquet_system::tasks::join_all;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;

@@ -95,7 +95,7 @@ pub(crate) async fn until_interruption<T>(
         result = work => return result,
         interruption = watching => interruption,
     };
-    banquet_sdk_tools::cleanup::settled().await;
+    banquet_system::cleanup::settled().await;
     Err(interruption)
 }
 

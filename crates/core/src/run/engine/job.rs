@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Driver, Modules, Placement, Target};
-use banquet_sdk_tools::trace::Call;
+use banquet_system::trace::Call;
 use futures::StreamExt;
 use tokio::time::Instant;
 

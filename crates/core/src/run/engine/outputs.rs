@@ -68,7 +68,7 @@ pub(super) fn show_output(
 ) -> HelperResult {
     let parameter = helper.param(0);
     match parameter.filter(|it| !it.is_value_missing()) {
-        Some(it) => Ok(rendered.write(&banquet_sdk_tools::text::unquoted(it.value()))?),
+        Some(it) => Ok(rendered.write(&banquet_system::text::unquoted(it.value()))?),
         None => Err(RenderError::strict_error(
             parameter.and_then(|it| it.relative_path()),
         )),

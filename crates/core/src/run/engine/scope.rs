@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Environment, Error, TestCase, wording};
-use banquet_sdk_tools::cleanup;
+use banquet_system::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

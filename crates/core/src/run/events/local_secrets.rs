@@ -3,7 +3,7 @@
 use std::collections::{HashSet, VecDeque};
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::{Gather, Secrets, dotenv, process, text};
+use banquet_system::{Gather, Secrets, dotenv, process, text};
 
 const LARGEST_FILE: u64 = 256 << 10;
 /// The number of files that are searched for one command.
@@ -151,8 +151,7 @@ mod tests {
             ("ci.env", "LICENCE=declared"),
             ("other.env", "API_TOKEN=unrelated"),
         ] {
-            banquet_sdk_tools::private::replace(&root.path().join(name), content.as_bytes())
-                .unwrap();
+            banquet_system::private::replace(&root.path().join(name), content.as_bytes()).unwrap();
         }
         let mut found = Gather::declaring(["LICENCE".into()]);
         gather_from_files(

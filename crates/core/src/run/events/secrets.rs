@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use banquet_sdk::Section;
-use banquet_sdk_tools::{Gather, Secrets};
+use banquet_system::{Gather, Secrets};
 use serde_json::{Map, Value};
 
 use super::local_secrets::gather_from_file;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Line, Output, Stream};
-use banquet_sdk_tools::{Seams, Secrets};
+use banquet_system::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
 

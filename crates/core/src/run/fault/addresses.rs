@@ -6,9 +6,9 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_network::addresses::{self, STATE_KEY, parse_address};
 use banquet_sdk::{Error, State};
-use banquet_sdk_tools::addresses::{self, STATE_KEY, parse_address};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use futures::FutureExt;
 
 use super::container_starts::unless_restarting;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::Exec;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use futures::future::BoxFuture;
 
 use super::busiest::find_busiest;

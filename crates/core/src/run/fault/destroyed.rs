@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk_tools::links::DRAIN_LIMIT;
+use banquet_network::links::DRAIN_LIMIT;
 
 use super::holders::has_disturbance;
 use super::links::{disturbs_all_peers, is_cut_off, put_those, set_links};

@@ -1,6 +1,6 @@
 //! Notices that a member has flushed its nftables rules, as a firewall does when it starts.
 
-use banquet_sdk_tools::links::rules::{derive_rules, needs_filter};
+use banquet_network::links::rules::{derive_rules, needs_filter};
 
 use super::addresses::known_hosts;
 use super::rules::Network;

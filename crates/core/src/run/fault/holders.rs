@@ -1,7 +1,7 @@
 //! Notices that a fault has stopped acting, because the process that held its packets has ended.
 
 use banquet_sdk::ErrorKind;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 
 use crate::event::Failure;
 use crate::run::engine::context::quiet_context;

@@ -4,9 +4,9 @@
 use std::slice;
 use std::sync::atomic::Ordering;
 
+use banquet_network::links;
 use banquet_sdk::RelayPlace;
-use banquet_sdk_tools::links;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use tokio::time::Instant;
 
 use super::addresses::{is_involved, known_hosts, refresh, refresh_or_warn};

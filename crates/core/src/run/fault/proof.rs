@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 
 use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::job::Job;

@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use tokio::time::Instant;
 
 use super::links::break_links;

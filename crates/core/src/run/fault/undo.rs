@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 
 use super::holders::{find_lost_holder, forget_lost_holders};
 use super::links::{list_covered_addresses, undo_links};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Connection, Exec, Shell, State};
-use banquet_sdk_tools::no_proxy;
-use banquet_sdk_tools::shell::unlisted;
+use banquet_system::no_proxy;
+use banquet_system::process::unlisted;
 
 use super::hypervisor::guest_is_off;
 use super::logged::Logged;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result};
-use banquet_sdk_tools::trace::Call;
+use banquet_system::trace::Call;
 
 /// Input and variables of commands are left out: secrets travel there.
 pub(crate) struct Logged {

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Peer, State};
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::{Map, Value};
 
 use super::connection::SharedConnection;

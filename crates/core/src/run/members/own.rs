@@ -4,7 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::os;
+use banquet_system::os;
 
 use crate::run::kitchen::Kitchen;
 use crate::state::unique_id;
@@ -25,7 +25,7 @@ pub(crate) fn directory_of_own(kitchen: &Kitchen) -> io::Result<Option<PathBuf>>
     };
     let own = still_there(program);
     let path = kitchen.environment.variable("PATH");
-    let found = banquet_sdk_tools::tool::on_given_path(NAME, path).and_then(|it| real(&it));
+    let found = banquet_system::os::on_given_path(NAME, path).and_then(|it| real(&it));
     if found.is_some() && found == real(&own) {
         return Ok(None);
     }
@@ -53,7 +53,7 @@ fn linked(kitchen_dir: &Path, binary: &Path) -> io::Result<PathBuf> {
     if os::is_alias(binary, &link) {
         return Ok(directory);
     }
-    banquet_sdk_tools::private::directory(&directory)?;
+    banquet_system::private::directory(&directory)?;
     let new = directory.join(format!(".{}", unique_id()));
     os::create_alias(binary, &new)?;
     std::fs::rename(&new, &link)?;

@@ -4,9 +4,8 @@ use std::net::IpAddr;
 use std::sync::OnceLock;
 
 use banquet_sdk::{Connection, Context, Driver, Error, Exec, Peers, Shell, State};
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::shell::Commands;
-use banquet_sdk_tools::{peer_files, powershell};
+use banquet_sdk_tools::shell::{Commands, peer_files, powershell};
+use banquet_system::process::Collect;
 use serde_json::json;
 
 /// Runs what it reads as root. A transport that knows the password of sudo gives it an askpass.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Peer, Peers, Target};
-use banquet_sdk_tools::no_proxy;
+use banquet_system::no_proxy;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};

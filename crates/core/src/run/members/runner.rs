@@ -7,9 +7,9 @@ use std::time::Duration;
 use banquet_sdk::{
     Connection, Environment, Error, Exec, ExitStatus, Output, PortStream, Shell, wording,
 };
-use banquet_sdk_tools::process::{self, Collect};
-use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::script::Host;
 use banquet_sdk_tools::shell::{stop_locally_on_error, stop_on_error_or_false};
+use banquet_system::process::{self, Collect};
 
 use super::connect::connect;
 use super::member::Member;

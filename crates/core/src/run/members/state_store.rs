@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use banquet_sdk::{State, StateStore};
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 use serde_json::{Map, Value};
 
 use super::fault_keys;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, PluginInfo, Section};
-use banquet_sdk_tools::outside::file::own_directory;
+use banquet_system::outside::file::own_directory;
 use serde_json::Value;
 
 use crate::event::{Cause, Failure};
@@ -88,5 +88,5 @@ fn directories(cx: &Context, environment: &Environment) -> (PathBuf, PathBuf) {
 
 /// One for each user: `kitchen-1000`.
 fn name() -> String {
-    format!("kitchen-{}", banquet_sdk_tools::os::user_id())
+    format!("kitchen-{}", banquet_system::os::user_id())
 }

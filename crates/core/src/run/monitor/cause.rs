@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Shell, Stream, wording};
-use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
-use banquet_sdk_tools::{Gather, Secrets, escapes};
+use banquet_system::tasks::join_all;
+use banquet_system::{Gather, Secrets, escapes};
 use tokio::time::{Instant, timeout};
 
 use super::readiness::probe_all;

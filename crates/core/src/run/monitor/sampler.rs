@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::Status;
 use banquet_sdk::monitor::{Effort, Monitor, Reading};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use futures::{FutureExt, StreamExt};
 use tokio::time::{Instant, timeout};
 

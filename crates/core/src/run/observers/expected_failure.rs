@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 
 use super::probe::pattern;
 use crate::event::{Cause, Failure};

@@ -1,6 +1,6 @@
 //! Explains a failure that the kitchen's `pipefail` can have caused.
 
-use banquet_sdk_tools::script::simple_commands;
+use banquet_sdk_tools::shell::script::simple_commands;
 
 use crate::event::Failure;
 use crate::matrix::{Action, Instance, Step};

@@ -6,7 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::clock::{Clock, micros};

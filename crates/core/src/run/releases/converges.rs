@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banquet_sdk::releases::Release;
-use banquet_sdk_tools::release::CodeReader;
-use banquet_sdk_tools::tasks::{join_all, spawn_blocking};
+use banquet_stack::release::CodeReader;
+use banquet_system::tasks::{join_all, spawn_blocking};
 use futures::FutureExt;
 
 use super::members::{find_checkout, read_release, store_release};

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::releases::Release;
-use banquet_sdk_tools::release::find_release;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_stack::release::find_release;
+use banquet_system::tasks::spawn_blocking;
 
 use crate::config::{self, Config};
 use crate::event::{Cause, Failure};

@@ -4,8 +4,8 @@ use std::io;
 use std::pin::pin;
 use std::time::Duration;
 
-use banquet_sdk_tools::os::socket::{Accepted, Listener};
-use banquet_sdk_tools::scratch::Scratch;
+use banquet_system::os::socket::{Accepted, Listener};
+use banquet_system::scratch::Scratch;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use serde::{Deserialize, Serialize};
 
 use crate::event::{Cause, Failure};

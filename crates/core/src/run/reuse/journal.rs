@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use banquet_sdk::TestCase;
-use banquet_sdk_tools::Secrets;
+use banquet_system::Secrets;
 
 use crate::event::{EventKind, Outcome};
 use crate::reuse::Passed;

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
+use banquet_network::sockets::parse_listeners;
 use banquet_sdk::{Exec, Shell};
-use banquet_sdk_tools::container::REAPER;
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::sockets::parse_listeners;
+use banquet_sdk_tools::shell::container::REAPER;
+use banquet_system::process::Collect;
 
 use crate::event::Failure;
 use crate::matrix::TimeLimit;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{CaseStatus, Snapshots, Status};
-use banquet_sdk_tools::private;
-use banquet_sdk_tools::tasks::try_join_all;
+use banquet_system::private;
+use banquet_system::tasks::try_join_all;
 use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 

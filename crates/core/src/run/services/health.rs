@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use banquet_sdk::{Health, NETWORK_OWNER, Services};
-use banquet_sdk_tools::Gather;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::Gather;
+use banquet_system::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::event::{Cause, Failure};

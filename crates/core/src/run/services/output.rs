@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Health, Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream};
-use banquet_sdk_tools::escapes;
-use banquet_sdk_tools::tasks::join_all;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::escapes;
+use banquet_system::tasks::join_all;
 
 use super::health::{is_service, learn_secrets, may_be_down, observe_health, service_driver};
 use super::policies::track_kept_policy;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

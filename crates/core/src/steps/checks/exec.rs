@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use banquet_sdk_tools::first_line;
-use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::{stop_on_error, stop_on_error_or_false};
+use banquet_sdk_tools::shell::script::Host;
+use banquet_sdk_tools::shell::{first_line, stop_on_error, stop_on_error_or_false};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
 use super::expectation::{EXPECT, Expect, ExpectedOutput, list_texts, read_expect, review_expect};

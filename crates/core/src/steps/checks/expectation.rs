@@ -3,8 +3,8 @@
 use std::sync::Mutex;
 
 use banquet_sdk::{ExitStatus, Line, Output, Stream};
-use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::process::Collect;
 
 use super::forbidden::{Forbidden, Found, Search};
 use super::http::pattern_of_step;

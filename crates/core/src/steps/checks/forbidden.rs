@@ -1,7 +1,7 @@
 //! `not_contains` and `not_matches` of `expect`. The end of an output cannot show that a text is
 //! absent, so all of it is searched, through a window of bounded size.
 
-use banquet_sdk_tools::process::MAX_LINE;
+use banquet_system::process::MAX_LINE;
 use regex::Regex;
 
 use super::http::pattern_of_step;

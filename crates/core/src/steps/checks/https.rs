@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::{PortStream, Result};
-use banquet_sdk_tools::http::Tls;
+use banquet_sdk_tools::provider::http::Tls;
 use futures::{StreamExt, future};
 use tokio_util::io::{ReaderStream, StreamReader};
 

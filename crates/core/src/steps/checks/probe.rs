@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::escapes;
 use tokio::time::Instant;
 
 use super::heartbeat::Record;

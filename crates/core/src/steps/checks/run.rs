@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashSet};
 
 use banquet_sdk::releases::Release;
 use banquet_sdk::{ExitStatus, Output, Stdin};
-use banquet_sdk_tools::process;
-use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_locally_on_error;
+use banquet_sdk_tools::cases;
+use banquet_sdk_tools::shell::script::Host;
+use banquet_sdk_tools::shell::{first_line, stop_locally_on_error};
 use banquet_sdk_tools::tool::Watch;
-use banquet_sdk_tools::{cases, first_line};
+use banquet_system::process;
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
 use super::expectation::{EXPECT, Expect, ExpectedOutput, list_texts, read_expect, review_expect};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::{Connection, Context, State, Verifier, VerifierKeys};
-use banquet_sdk_tools::lookup::{Lookup, look_up};
+use banquet_sdk_tools::tool::lookup::{Lookup, look_up};
 
 use crate::step::*;
 

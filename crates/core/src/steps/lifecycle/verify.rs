@@ -1,7 +1,7 @@
 //! `verify`: runs the verifier, and reports its test cases.
 
 use banquet_sdk::{CaseStatus, Context, Placement, SkipReason, State, TestCase, Tests};
-use banquet_sdk_tools::lookup::{Lookup, shown};
+use banquet_sdk_tools::tool::lookup::{Lookup, shown};
 
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::event::NO_TEST;

@@ -13,7 +13,7 @@ use banquet_sdk::{
     Connection, Context, Error, Exec, ExitStatus, LoginCommand, Output, PluginInfo, PortStream,
     State, Stdin, Transport,
 };
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use tempfile::TempDir;
 
 use crate::config::LoadOptions;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 use banquet_sdk::{Exec, ExitStatus};
-use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_system::escapes;
 use futures::future::try_join_all;
 use tokio::time::{Instant, timeout};
 

@@ -91,7 +91,9 @@ fn crates_depend_on_what_is_below_them() {
 #[test]
 fn test_kit_is_only_for_tests_and_uses_only_the_sdk() {
     for (for_tests, used) in dependencies(&root().join("tests/kit")) {
-        let is_allowed = for_tests || used.starts_with("crates/sdk") || used == "tests/macros";
+        let is_shared =
+            ["crates/system", "crates/network", "tests/macros"].contains(&used.as_str());
+        let is_allowed = for_tests || is_shared || used.starts_with("crates/sdk");
         assert!(is_allowed, "tests/kit may not use {used}");
     }
     let mut uses = dependencies(&root());

@@ -8,7 +8,7 @@
 //! crash of its own. So unless process 1 is an init, `start.sh` puts `reaper.pl` above the command.
 //! A shell cannot adopt orphans, so without Perl the watcher kills from the leaves up.
 
-use banquet_sdk_tools::container::{PROCESS_TREE, WATCH};
+use banquet_sdk_tools::shell::container::{PROCESS_TREE, WATCH};
 use banquet_sdk_tools::shell::single_quote;
 
 /// Carries the [`script`], so that `pgrep -f` finds none of its words.

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::compose::Outline;
-use banquet_sdk_tools::tasks;
+use banquet_stack::compose::Outline;
+use banquet_system::tasks;
 use bollard::query_parameters::EventsOptionsBuilder;
 use futures::StreamExt;
 use tokio::sync::OnceCell;

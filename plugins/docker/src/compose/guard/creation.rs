@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use banquet_sdk::Result;
-use banquet_sdk_tools::compose::{Storage, has_engine_socket};
-use banquet_sdk_tools::os::{IS_WINDOWS, split_drive};
+use banquet_stack::compose::{Storage, has_engine_socket};
+use banquet_system::os::{IS_WINDOWS, split_drive};
 use bollard::models::VolumeCreateRequest;
 use serde_json::{Value, json};
 

@@ -6,8 +6,8 @@ use std::{env, fs, io};
 
 use banquet_sdk::Result;
 use banquet_sdk::project_copy::EngineDetour;
-use banquet_sdk_tools::files::if_exists;
-use banquet_sdk_tools::{os, private};
+use banquet_system::files::if_exists;
+use banquet_system::{os, private};
 use serde_json::Value;
 
 use super::cluster::GuardedCluster;

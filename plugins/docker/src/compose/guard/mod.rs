@@ -20,9 +20,9 @@ use std::sync::{Arc, Mutex};
 use banquet_macros::async_trait;
 use banquet_sdk::project_copy::{CommandGuard, CommandWatch, EngineDetour, GuardOptions};
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::os::socket::Listener;
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tasks;
+use banquet_system::os::socket::Listener;
+use banquet_system::scratch::Scratch;
+use banquet_system::tasks;
 use tokio::sync::OnceCell;
 use tokio_util::task::AbortOnDropHandle;
 

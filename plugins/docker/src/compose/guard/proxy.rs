@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::Error;
-use banquet_sdk_tools::os::socket::{Accepted, Listener};
+use banquet_system::os::socket::{Accepted, Listener};
 use bytes::Bytes;
 use futures::FutureExt;
 use http_body_util::{BodyExt, Either, Full, Limited};

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use banquet_sdk_tools::release::Code;
+use banquet_stack::release::Code;
 
 use super::stamps::Files;
 
@@ -159,7 +159,7 @@ fn list_parents(name: &str) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::release::CodeFile;
+    use banquet_stack::release::CodeFile;
 
     use super::*;
     use crate::compose::mounts::stamps::Stamp;

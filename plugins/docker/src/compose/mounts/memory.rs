@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::compose::is_plain_volume;
+use banquet_stack::compose::is_plain_volume;
 use bollard::models::VolumeCreateRequest;
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::{SINGLE_FILE, Shape, Sharing};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::compose::Outline;
+use banquet_stack::compose::Outline;
 use bollard::models::VolumeCreateRequest;
 use serde_json::Value;
 

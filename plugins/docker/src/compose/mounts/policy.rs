@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Component, Path, PathBuf};
 
-use banquet_sdk_tools::compose::{CopyOptions, Outline, Storage};
-use banquet_sdk_tools::files::{locate, normalize};
-use banquet_sdk_tools::os;
+use banquet_stack::compose::{CopyOptions, Outline, Storage};
+use banquet_system::files::{locate, normalize};
+use banquet_system::os;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::Report;
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::release::{CodeReader, OWN_DIRECTORIES, find_release};
+use banquet_stack::release::{CodeReader, OWN_DIRECTORIES, find_release};
 
 use super::copies::{Copies, PrivateCopy};
 use super::edits::{Comparison, list_changes};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use banquet_sdk_tools::compose::Outline;
+use banquet_stack::compose::Outline;
 use serde_json::Value;
 
 use super::copies::{Copies, Place};

@@ -184,7 +184,7 @@ fn plan_inner_mount(mounts: &[Value], outer: &Value, part: &str) -> Option<Value
 
 #[cfg(all(test, unix))]
 mod tests {
-    use banquet_sdk_tools::compose::{CopyOptions, Outline};
+    use banquet_stack::compose::{CopyOptions, Outline};
 
     use super::*;
     use crate::compose::mounts::copies::PrivateCopy;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use banquet_sdk::project_copy::SharedData;
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::compose::{Outline, Service, Storage, has_engine_socket};
+use banquet_stack::compose::{Outline, Service, Storage, has_engine_socket};
 use bollard::models::{ContainerSummary, MountPoint};
 
 use super::policy::{Policy, Source, Treatment, is_system, join, names_of};

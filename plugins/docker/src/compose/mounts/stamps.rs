@@ -8,10 +8,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use banquet_helper::copy_protocol::{is_listable, stamp_file};
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::Outline;
-use banquet_sdk_tools::files::{if_exists, walk};
-use banquet_sdk_tools::release::OWN_DIRECTORIES;
-use banquet_sdk_tools::{os, private, versioned};
+use banquet_stack::compose::Outline;
+use banquet_stack::release::OWN_DIRECTORIES;
+use banquet_system::files::{if_exists, walk};
+use banquet_system::{os, private, versioned};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_helper::copy_protocol::{Report, Shape, Sharing, Transfer};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::text::unquoted;
+use banquet_system::text::unquoted;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

@@ -95,7 +95,7 @@ async fn read_accounts(engine: &Engine, cx: &Context, image: String) -> Result<S
     let mut table = Vec::new();
     let read = entry.and_then(|mut entry| std::io::Read::read_to_end(&mut entry, &mut table).ok());
     Ok(read
-        .map(|_| banquet_sdk_tools::text::from_bytes(table))
+        .map(|_| banquet_system::text::from_bytes(table))
         .unwrap_or_default())
 }
 

@@ -6,8 +6,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Identity, Result};
-use banquet_sdk_tools::files::cache_home;
-use banquet_sdk_tools::private;
+use banquet_system::files::cache_home;
+use banquet_system::private;
 
 use super::copies::Place;
 use super::file_helper::FileHelper;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banquet_sdk::releases::{DeployOptions, Participant, RELEASE_KEY, Release};
 use banquet_sdk::{Health, Result};
-use banquet_sdk_tools::compose::{Lifetime, Outline, Service};
+use banquet_stack::compose::{Lifetime, Outline, Service};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

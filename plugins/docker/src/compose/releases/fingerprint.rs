@@ -9,7 +9,7 @@ use std::path::Path;
 use banquet_helper::copy_protocol::digest_file;
 use banquet_sdk::releases::MOUNTED_CODE;
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::release::Mapping;
+use banquet_stack::release::Mapping;
 use serde_json::{Value, json};
 
 use crate::compose::isolation::{container_name, entries, escape, unescape};

@@ -6,10 +6,10 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_network::links::tap::{Decision, Message, Mode, Report, Tap, Taps};
 use banquet_sdk::wording::time;
 use banquet_sdk::{Health, Power, Result};
-use banquet_sdk_tools::links::tap::{Decision, Message, Mode, Report, Tap, Taps};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::tasks::join_all;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 

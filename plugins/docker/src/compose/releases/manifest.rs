@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_helper::copy_protocol::digest_file;
-use banquet_sdk_tools::release::Code;
+use banquet_stack::release::Code;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

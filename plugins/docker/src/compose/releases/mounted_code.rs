@@ -10,8 +10,8 @@ use std::time::SystemTime;
 use banquet_helper::copy_protocol::Report;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_sdk_tools::compose::Storage;
-use banquet_sdk_tools::release::Mapping;
+use banquet_stack::compose::Storage;
+use banquet_stack::release::Mapping;
 use serde_json::Value;
 
 use super::manifest::Manifest;

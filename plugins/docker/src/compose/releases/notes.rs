@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::Lifetime;
-use banquet_sdk_tools::files::if_exists;
-use banquet_sdk_tools::private;
+use banquet_stack::compose::Lifetime;
+use banquet_system::files::if_exists;
+use banquet_system::private;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use banquet_helper::copy_protocol::digest_file;
 use banquet_sdk::releases::{Outdated, Release};
 use banquet_sdk::{Context, Result, State};
-use banquet_sdk_tools::compose::{Lifetime, Service, unused_variables};
-use banquet_sdk_tools::text;
+use banquet_stack::compose::{Lifetime, Service, unused_variables};
+use banquet_system::text;
 use bollard::models::ContainerInspectResponse;
 use serde_json::Value;
 

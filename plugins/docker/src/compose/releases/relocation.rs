@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::release::Mapping;
+use banquet_stack::release::Mapping;
 use serde_json::{Map, Value};
 
 use crate::compose::isolation::{entries, escape, unescape};

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use banquet_sdk_tools::private;
+use banquet_system::private;
 use serde_json::json;
 
 use super::arguments::Arguments;

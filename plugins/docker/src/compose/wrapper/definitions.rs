@@ -1,6 +1,6 @@
 //! Finds a call that defines a service otherwise than the cluster does.
 
-use banquet_sdk_tools::os::is_same_file;
+use banquet_system::os::is_same_file;
 use serde_json::Value;
 
 use super::arguments::Arguments;

@@ -1,6 +1,6 @@
 //! Turns a command of Compose for several services into steps that follow `depends_on`.
 
-use banquet_sdk_tools::compose::{Dependency, Lifetime, Outline, Service};
+use banquet_stack::compose::{Dependency, Lifetime, Outline, Service};
 use serde_json::json;
 
 /// A service may become healthy only with those that follow it. So a step waits early only if

@@ -9,10 +9,10 @@ use std::{env, fs};
 
 use banquet_sdk::project_copy::{EngineDetour, WRAPPER_CALLS};
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::Outline;
-use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{on_given_path, on_path};
-use banquet_sdk_tools::{os, private, process};
+use banquet_stack::compose::Outline;
+use banquet_system::os::{self, on_given_path, on_path};
+use banquet_system::scratch::Scratch;
+use banquet_system::{private, process};
 
 use super::builds::Builds;
 use super::redirection::{Caller, Redirection};

@@ -6,10 +6,10 @@ use std::process::Command;
 
 use banquet_sdk::project_copy::EngineDetour;
 use banquet_sdk::{Context, Result};
-use banquet_sdk_tools::compose::{Outline, Project, read_env_file};
-use banquet_sdk_tools::files::locate;
-use banquet_sdk_tools::os::is_same_file;
-use banquet_sdk_tools::process;
+use banquet_stack::compose::{Outline, Project, read_env_file};
+use banquet_system::files::locate;
+use banquet_system::os::is_same_file;
+use banquet_system::process;
 use bollard::{API_DEFAULT_VERSION, Docker};
 use serde::{Deserialize, Serialize};
 

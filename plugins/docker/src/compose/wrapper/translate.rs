@@ -357,7 +357,7 @@ fn replace_names(command: &str, operands: &mut [String], mut replace: impl FnMut
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::compose::Outline;
+    use banquet_stack::compose::Outline;
 
     use super::*;
 

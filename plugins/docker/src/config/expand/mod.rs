@@ -6,7 +6,7 @@ pub mod paths;
 mod shell;
 
 use banquet_sdk::{Context, Error, Section};
-use banquet_sdk_tools::login;
+use banquet_sdk_tools::shell::login;
 use serde_json::Value;
 
 pub use shell::Position;

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::files::{locate, normalize};
-use banquet_sdk_tools::os;
+use banquet_system::files::{locate, normalize};
+use banquet_system::os;
 
 use crate::config::settings::Settings;
 

@@ -1,6 +1,6 @@
 //! `ssh://[USER@]HOST[:PORT][/SOCKET]`, as the `docker` command reads it.
 
-use banquet_sdk_tools::encoding::percent_decode;
+use banquet_system::encoding::percent_decode;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {

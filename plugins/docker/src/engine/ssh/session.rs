@@ -10,8 +10,8 @@ use std::process::{Output, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banquet_sdk_tools::process::{self, Bond};
-use banquet_sdk_tools::tasks;
+use banquet_system::process::{self, Bond};
+use banquet_system::tasks;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};

@@ -7,7 +7,7 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::scratch::Scratch;
+use banquet_system::scratch::Scratch;
 use futures::FutureExt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};

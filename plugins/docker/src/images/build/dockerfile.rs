@@ -2,7 +2,7 @@
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::ruby::Syntax;
+use banquet_sdk_tools::tool::ruby::Syntax;
 use serde_json::{Map, Value, json};
 
 use super::instructions::{self, mount_option};
@@ -19,7 +19,7 @@ const MAX_DOCKERFILE_BYTES: u64 = 16 << 20;
 pub fn text(cx: &Context, settings: &Spec, base: &str) -> Result<String> {
     let mut text = match &settings.dockerfile {
         Some(path) => {
-            let text = banquet_sdk_tools::text::read(&cx.root.join(path), MAX_DOCKERFILE_BYTES)
+            let text = banquet_system::text::read(&cx.root.join(path), MAX_DOCKERFILE_BYTES)
                 .map_err(|error| {
                     Error::config("/dockerfile", format!("read {path}: {error}"))
                         .hint("The path is relative to the directory of the configuration.")

@@ -4,9 +4,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::{if_exists, walk};
-use banquet_sdk_tools::os::slashed;
-use banquet_sdk_tools::text::from_bytes;
+use banquet_system::files::{if_exists, walk};
+use banquet_system::os::slashed;
+use banquet_system::text::from_bytes;
 use regex::Regex;
 
 /// The kitchen's own directory changes all the time and belongs into no image.

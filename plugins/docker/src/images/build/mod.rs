@@ -20,8 +20,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Error, Line, Result, Stream};
-use banquet_sdk_tools::container::archive::{self, Keep};
-use banquet_sdk_tools::process;
+use banquet_sdk_tools::shell::container::archive::{self, Keep};
+use banquet_system::process;
 use bollard::models::ImageInspect;
 use bollard::query_parameters::BuildImageOptions;
 use futures::{Stream as AsyncStream, StreamExt, TryStreamExt};

@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 
-use banquet_sdk_tools::process::LineSplitter;
+use banquet_system::process::LineSplitter;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 

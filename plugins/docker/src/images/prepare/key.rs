@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files::locate;
-use banquet_sdk_tools::private;
+use banquet_system::files::locate;
+use banquet_system::private;
 use rsa::RsaPrivateKey;
 use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey, LineEnding};
 use ssh_key::private::RsaKeypair;

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Context, Error, Exec, Result, State};
-use banquet_sdk_tools::login::engine_replaces_ssh;
-use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::shell::login::engine_replaces_ssh;
+use banquet_system::process::Collect;
 use bollard::models::ContainerInspectResponse;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

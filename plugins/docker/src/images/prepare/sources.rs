@@ -2,7 +2,7 @@
 //! `sources.sh` decides by the release that the image has.
 
 use banquet_sdk::{Connection, Context, Exec};
-use banquet_sdk_tools::process::Collect;
+use banquet_system::process::Collect;
 
 const SCRIPT: &str = include_str!("sources.sh");
 

@@ -7,8 +7,8 @@ use std::process::Stdio;
 use std::sync::Mutex;
 
 use banquet_macros::async_trait;
+use banquet_network::links::holders::{Holder, Launcher, apply, read_interfaces};
 use banquet_sdk::{Result, State};
-use banquet_sdk_tools::links::holders::{Holder, Launcher, apply, read_interfaces};
 use banquet_test_kit::network_faults::{
     Faults, Host, Namespaces, Network, check, check_waiting_packets, scenarios,
 };

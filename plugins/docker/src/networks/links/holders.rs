@@ -1,8 +1,8 @@
 //! The packet holders of a container: helper containers that outlive the kitchen.
 
 use banquet_macros::async_trait;
+use banquet_network::links::holders::{self, Holder, Launcher};
 use banquet_sdk::{Context, Result, State, Status};
-use banquet_sdk_tools::links::holders::{self, Holder, Launcher};
 use bollard::models::ContainerInspectResponse;
 
 use crate::containers::{container, find, labels, remove};

@@ -10,14 +10,14 @@ use std::io;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, PeerRule};
-use banquet_sdk::{Context, Error, ErrorKind, LinkFault, Links, Result, State, Status};
-use banquet_sdk_tools::links::holders::{
+use banquet_network::links::holders::{
     self as packet_holders, apply, explain_missing_support, kernel_cannot_delay, remove_all,
 };
-use banquet_sdk_tools::links::rules::derive_rules;
-use banquet_sdk_tools::links::{kernel, shared_limits};
-use banquet_sdk_tools::monitor::Stack;
+use banquet_network::links::rules::derive_rules;
+use banquet_network::links::{kernel, shared_limits};
+use banquet_network::monitor::Stack;
+use banquet_sdk::link_control::{Interfaces, PeerRule};
+use banquet_sdk::{Context, Error, ErrorKind, LinkFault, Links, Result, State, Status};
 
 use crate::config::settings::Settings;
 use crate::containers::container;
@@ -105,7 +105,7 @@ pub async fn open_stack(member: &Destination<'_>) -> Result<Box<dyn Stack>> {
 
 #[cfg(target_os = "linux")]
 async fn open_local_stack(member: &Destination<'_>) -> Option<Box<dyn Stack>> {
-    use banquet_sdk_tools::monitor::{LocalStack, open_sockets_of};
+    use banquet_network::monitor::{LocalStack, open_sockets_of};
 
     let pid = namespace::local_process(&member.container)?;
     let pid = pid

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use banquet_sdk_tools::process;
+use banquet_system::process;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::project_copy::CommandWatch;
-use banquet_sdk_tools::Gather;
-use banquet_sdk_tools::tasks::join_all;
+use banquet_system::Gather;
+use banquet_system::tasks::join_all;
 use futures::FutureExt;
 
 use super::address::{Unreachable, find_unreachable};

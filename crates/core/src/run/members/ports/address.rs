@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use banquet_sdk_tools::text;
+use banquet_system::text;
 use regex::Regex;
 
 use crate::expression::{Endpoint, Names, read_setting};

@@ -2,7 +2,7 @@
 //! daemon that was running before. The kernel does not say who has made a connection that is over, so this looks at
 //! when connections appear.
 
-use banquet_sdk_tools::sockets::list_connections;
+use banquet_network::sockets::list_connections;
 
 use super::host::{NO_PORTS_HINT, STOP_HINT};
 use super::table::{Connections, HostPorts};

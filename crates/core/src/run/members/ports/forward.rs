@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::PortStream;
-use banquet_sdk_tools::os::ports;
+use banquet_system::os::ports;
 use futures::StreamExt;
 use futures::future::select_all;
 use futures::stream::FuturesUnordered;

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use banquet_network::sockets::{find_listener, list_connections};
 use banquet_sdk::Error;
 use banquet_sdk::project_copy::{Publisher, ServicePort};
-use banquet_sdk_tools::os::ports::{PortLock, is_served};
-use banquet_sdk_tools::process::can_redirect;
-use banquet_sdk_tools::sockets::{find_listener, list_connections};
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::os::ports::{PortLock, is_served};
+use banquet_system::process::can_redirect;
+use banquet_system::tasks::spawn_blocking;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep, timeout};
 

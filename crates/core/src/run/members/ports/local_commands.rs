@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use banquet_sdk::Placement;
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use regex::Regex;
 
 use super::address::read_scripts;

@@ -5,8 +5,8 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
-use banquet_sdk_tools::files::walk;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::files::walk;
+use banquet_system::tasks::spawn_blocking;
 use regex::bytes::Regex;
 
 use crate::matrix::{Step, StepNode};

@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use banquet_network::sockets::list_connections;
 use banquet_sdk::project_copy::{Publisher, ServicePort, WRAPPER_CALLS};
-use banquet_sdk_tools::sockets::list_connections;
 use regex::Regex;
 
 use super::address::read_scripts;

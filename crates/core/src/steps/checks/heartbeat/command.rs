@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Shell};
-use banquet_sdk_tools::powershell;
-use banquet_sdk_tools::text;
+use banquet_sdk_tools::shell::powershell;
+use banquet_system::text;
 use serde_json::json;
 use tokio::time::Instant;
 

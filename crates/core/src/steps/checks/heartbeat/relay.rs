@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{ExchangeFailure, PortStream, Relay, wording};
-use banquet_sdk_tools::tasks;
+use banquet_system::tasks;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use banquet_sdk_tools::links::tap::Message;
+use banquet_network::links::tap::Message;
 
 /// It covers the anchor's reply, and a COMMIT with its reply. A pool then gives the connection to somebody else.
 const MAX_DISTANCE: u32 = 3;

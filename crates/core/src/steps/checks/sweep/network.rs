@@ -3,8 +3,8 @@
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
 
-use banquet_sdk_tools::links::tap::{Message, Mode, Report, Taps};
-use banquet_sdk_tools::tasks::join_all;
+use banquet_network::links::tap::{Message, Mode, Report, Taps};
+use banquet_system::tasks::join_all;
 
 use super::naming::{Link, Sighting};
 use crate::matrix::steps::names::{meant, stem};

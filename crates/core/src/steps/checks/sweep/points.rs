@@ -120,7 +120,7 @@ fn has_constant_anchors(runs: &[Vec<Named>], link: &Link) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk_tools::links::tap::Message;
+    use banquet_network::links::tap::Message;
 
     use super::super::naming::{Idle, Namer, Sighting};
     use super::*;

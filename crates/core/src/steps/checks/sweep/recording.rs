@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk_tools::links::tap::Mode;
+use banquet_network::links::tap::Mode;
 use tokio::time::{Instant, timeout_at};
 
 use super::naming::{Idle, Link, Named, Namer, Sighting};

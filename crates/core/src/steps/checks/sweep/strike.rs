@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banquet_sdk_tools::links::tap::{Decision, Report};
+use banquet_network::links::tap::{Decision, Report};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use banquet_network::sockets::parse_listeners;
 use banquet_sdk::{Connection, Exec};
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::sockets::parse_listeners;
+use banquet_system::process::Collect;
 
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use banquet_sdk::{Exec, ExitStatus};
-use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::script::Host;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_or_false};
+use banquet_system::process::Collect;
 
 use super::condition::Condition;
 use super::listeners::is_loopback_only;

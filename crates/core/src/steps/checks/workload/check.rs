@@ -6,7 +6,7 @@ use std::time::Instant;
 use banquet_history::{Model, Operation, Verdict};
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::shell::stop_on_error;
-use banquet_sdk_tools::tasks::spawn_blocking;
+use banquet_system::tasks::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::reader::Reader;

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, wording};
-use banquet_sdk_tools::container::PROCESS_TREE;
-use banquet_sdk_tools::shell::unlisted;
-use banquet_sdk_tools::{Owner, cleanup, tasks};
+use banquet_sdk_tools::shell::container::PROCESS_TREE;
+use banquet_system::process::unlisted;
+use banquet_system::{Owner, cleanup, tasks};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;

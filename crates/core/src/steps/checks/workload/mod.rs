@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use banquet_history::{Check, Isolation, Model};
 use banquet_sdk::{Shell, wording};
-use banquet_sdk_tools::os;
+use banquet_system::os;
 use tokio::sync::mpsc;
 
 use crate::step::*;

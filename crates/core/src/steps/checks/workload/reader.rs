@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use banquet_history::{Entry, History, Operation, Outcome};
 use banquet_sdk::{Line, Output, Stream};
-use banquet_sdk_tools::process::{LineSplitter, MAX_LINE};
-use banquet_sdk_tools::{escapes, private};
+use banquet_system::process::{LineSplitter, MAX_LINE};
+use banquet_system::{escapes, private};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 

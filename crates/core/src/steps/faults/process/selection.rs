@@ -1,7 +1,7 @@
 //! Finds out whether a pattern means the main process of a container. It selects as `signal.sh` does.
 
 use banquet_sdk::main_process::{Process, Role};
-use banquet_sdk_tools::container::REAPER;
+use banquet_sdk_tools::shell::container::REAPER;
 use fancy_regex::Regex;
 
 /// The stored pattern for `process: true` if the suite has no `process`.
