@@ -51,18 +51,18 @@ pub enum Target {
 pub struct Block {
     pub params: Vec<Param>,
     /// A comma ends the parameters: an array gives its first value.
-    pub first_only: bool,
+    pub(crate) first_only: bool,
     /// What it does.
     pub body: Node,
     /// It takes exactly its parameters.
-    pub lambda: bool,
+    pub(crate) lambda: bool,
 }
 
 /// `rescue A, B => name` and what follows.
 #[derive(Debug)]
 pub struct Rescue {
     /// Classes; none means every standard error.
-    pub classes: Vec<Node>,
+    pub(crate) classes: Vec<Node>,
     /// Variable for the error.
     pub name: Option<Rc<str>>,
     /// What to do.
@@ -77,7 +77,7 @@ pub struct Call {
     pub name: Rc<str>,
     pub args: Vec<Node>,
     /// `&value` as the block.
-    pub block_arg: Option<Node>,
+    pub(crate) block_arg: Option<Node>,
     pub block: Option<Rc<Block>>,
     /// `&.`: nothing happens to nil.
     pub safe: bool,

@@ -22,7 +22,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 pub use environment::Environment;
-pub use rendered::{ErbError, Rendered};
+pub use rendered::ErbError;
+use rendered::Rendered;
 use ruby::Answer;
 use stop::Stop;
 use template::Program;

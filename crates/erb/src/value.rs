@@ -52,7 +52,7 @@ pub struct Found {
 pub struct Moment {
     pub time: Zoned,
     /// It was asked for in UTC.
-    pub utc: bool,
+    pub(crate) utc: bool,
 }
 
 /// An error as Ruby has them.
@@ -103,11 +103,11 @@ impl Value {
     }
 
     /// A text or nil.
-    pub fn opt_str(text: Option<impl Into<String>>) -> Self {
+    pub(crate) fn opt_str(text: Option<impl Into<String>>) -> Self {
         text.map_or(Self::Nil, Self::str)
     }
 
-    pub fn symbol(text: &str) -> Self {
+    pub(crate) fn symbol(text: &str) -> Self {
         Self::Symbol(text.into())
     }
 
@@ -117,7 +117,7 @@ impl Value {
     }
 
     /// Whether a condition holds.
-    pub fn truthy(&self) -> bool {
+    pub(crate) fn truthy(&self) -> bool {
         !matches!(self, Self::Nil | Self::Bool(false))
     }
 
@@ -152,7 +152,7 @@ impl Value {
         }
     }
 
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         match self {
             Self::Nil => String::new(),
             Self::Str(text) => text.borrow().clone(),
@@ -237,7 +237,7 @@ impl Value {
         }
     }
 
-    pub fn equals(&self, other: &Self) -> bool {
+    pub(crate) fn equals(&self, other: &Self) -> bool {
         self.equals_at(other, 0)
     }
 
@@ -281,7 +281,7 @@ impl Value {
     }
 
     /// Whether both are the same key of a map: 1 and 1.0 are not.
-    pub fn same_key(&self, other: &Self) -> bool {
+    pub(crate) fn same_key(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Int(_), Self::Float(_)) | (Self::Float(_), Self::Int(_)) => false,
             _ => self.equals(other),

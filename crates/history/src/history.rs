@@ -229,7 +229,7 @@ impl History {
 
     /// Looks at a line of ordinary output for an operation, such as one behind other text or a result
     /// without an `invoke`. Unless it is a copy of a proper line, the check is then undecided.
-    pub fn note_output(&mut self, line: &str) {
+    pub(crate) fn note_output(&mut self, line: &str) {
         self.unread.note_output(line);
         // These lines matter only if an operation never gets a proper result.
         if begins_like_result(line) {

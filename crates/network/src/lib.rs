@@ -4,13 +4,9 @@
 //! - `addresses` and `sockets` read the kernel's tables.
 //! - `internet` has the setting that says what a member may reach beyond its cluster.
 
-#![warn(missing_docs)]
-
 pub mod addresses;
 pub mod internet;
 pub mod links;
-#[doc(hidden)]
 pub mod monitor;
-#[doc(hidden)]
 pub mod netlink;
 pub mod sockets;

@@ -3,9 +3,5 @@
 //! `compose` reads a Compose project through Compose itself, and `release` finds earlier releases and
 //! their code in git.
 
-#![warn(missing_docs)]
-
-#[doc(hidden)]
 pub mod compose;
-#[doc(hidden)]
 pub mod release;

@@ -6,16 +6,12 @@
 //! - `files`, `private`, `scratch` and `versioned` write files. `outside` reads those that are not trusted.
 //! - `text`, `encoding`, `escapes` and `dotenv` read text, and [`Secrets`] masks it.
 
-#![warn(missing_docs)]
-
 pub mod cleanup;
-#[doc(hidden)]
 pub mod dotenv;
 pub mod encoding;
 pub mod escapes;
 pub mod files;
 pub mod no_proxy;
-#[doc(hidden)]
 pub mod os;
 pub mod outside;
 mod owner;
@@ -24,14 +20,10 @@ pub mod process;
 pub mod procfs;
 pub mod scratch;
 mod secrets;
-#[doc(hidden)]
 pub mod tasks;
 pub mod text;
-#[doc(hidden)]
 pub mod trace;
 pub mod versioned;
 
 pub use owner::Owner;
-#[doc(hidden)]
-pub use secrets::FileMasker;
-pub use secrets::{Gather, Seams, Secrets};
+pub use secrets::{FileMasker, Gather, Seams, Secrets};

@@ -2,7 +2,7 @@
 //! or like nothing.
 
 /// Whether `character` looks like a space, and YAML reads it as text.
-pub fn is_unusual_space(character: char) -> bool {
+pub(crate) fn is_unusual_space(character: char) -> bool {
     !character.is_ascii() && character.is_whitespace()
 }
 

@@ -17,4 +17,3 @@ mod tree;
 
 pub use deserializer::{Verbatim, from_str, parse_boolean};
 pub use dialect::{Dialect, psych};
-pub use error::Error;

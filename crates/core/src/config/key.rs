@@ -27,7 +27,7 @@ impl Key {
         self
     }
 
-    pub const fn required(mut self) -> Self {
+    pub(crate) const fn required(mut self) -> Self {
         self.is_required = true;
         self
     }
@@ -88,7 +88,7 @@ pub(crate) const BLOCK_KEYS: [&str; 7] = [
 
 impl Type {
     /// The keys of the map that a value of this type is or contains.
-    pub fn inner_keys(self) -> &'static [Key] {
+    pub(crate) fn inner_keys(self) -> &'static [Key] {
         match self {
             Self::Object(keys) | Self::OpenObject(keys) => keys,
             Self::List(inner) | Self::Map(inner) | Self::Named(_, inner) => inner.inner_keys(),

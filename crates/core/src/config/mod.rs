@@ -39,12 +39,15 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::releases::Release;
 
-pub use check::{Keys, items, unknown_keys};
+pub(crate) use check::unknown_keys;
+pub use check::{Keys, items};
 pub use files::Files;
-pub use node::{Entry, Map, Node, Value};
+pub use node::Entry;
+pub(crate) use node::{Map, Node, Value};
 pub use problem::{Error, Problem, Problems, Severity};
 pub use report::Report;
-pub use source::{Place, Source, Sources, Span};
+pub use source::{Place, Source};
+pub(crate) use source::{Sources, Span};
 pub use suggestion::nearest;
 pub(crate) use suggestion::{find_synonym, resembles_any};
 

@@ -62,7 +62,7 @@ impl Node {
     }
 
     /// `{key: self}`, both at the place of `self`.
-    pub fn under(self, key: &str) -> Self {
+    pub(crate) fn under(self, key: &str) -> Self {
         let span = self.span;
         let entry = Entry {
             key: span,
@@ -72,7 +72,7 @@ impl Node {
     }
 
     /// The map, where it is one.
-    pub fn as_map(&self) -> Option<&Map> {
+    pub(crate) fn as_map(&self) -> Option<&Map> {
         match &self.value {
             Value::Map(map) => Some(map),
             _ => None,
@@ -80,7 +80,7 @@ impl Node {
     }
 
     /// The map itself, where it is one.
-    pub fn into_map(self) -> Option<Map> {
+    pub(crate) fn into_map(self) -> Option<Map> {
         match self.value {
             Value::Map(map) => Some(map),
             _ => None,
@@ -88,7 +88,7 @@ impl Node {
     }
 
     /// The list, where it is one.
-    pub fn as_list(&self) -> Option<&[Self]> {
+    pub(crate) fn as_list(&self) -> Option<&[Self]> {
         match &self.value {
             Value::List(list) => Some(list),
             _ => None,
@@ -121,7 +121,7 @@ impl Node {
     }
 
     /// What kind of value it is, for messages: "a map", "the number 3".
-    pub fn described(&self) -> String {
+    pub(crate) fn described(&self) -> String {
         match &self.value {
             Value::Scalar(Json::Null) => "nothing".into(),
             Value::Scalar(Json::Bool(value)) => format!("the boolean `{value}`"),

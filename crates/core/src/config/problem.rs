@@ -105,14 +105,19 @@ impl Problem {
 
     /// Points at `span` of a file that is not among the configuration's yet.
     #[must_use]
-    pub fn in_source(mut self, source: Arc<Source>, span: Span, label: &str) -> Self {
+    pub(crate) fn in_source(mut self, source: Arc<Source>, span: Span, label: &str) -> Self {
         self.places.push((Place { source, span }, label.into()));
         self
     }
 
     /// Points at the word at `origin`.
     #[must_use]
-    pub fn at_origin(self, sources: &Sources, origin: &Origin, label: impl Into<String>) -> Self {
+    pub(crate) fn at_origin(
+        self,
+        sources: &Sources,
+        origin: &Origin,
+        label: impl Into<String>,
+    ) -> Self {
         match sources.locate(origin) {
             Some(span) => self.at(sources, span, label),
             None => self,
@@ -128,7 +133,7 @@ impl Problem {
 
     /// Says which of `known` the user may have meant, where one is near, else lists them.
     #[must_use]
-    pub fn suggest<'a>(self, wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+    pub(crate) fn suggest<'a>(self, wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         if let Some(invisible) = wrong.chars().find(|it| characters::is_invisible(*it)) {
             let (name, remedy) = (
                 characters::describe(invisible),
@@ -289,7 +294,7 @@ impl Problems {
     }
 
     /// Keeps the first of the problems that have the same message at the same place.
-    pub fn remove_duplicates(&mut self) {
+    pub(crate) fn remove_duplicates(&mut self) {
         let mut seen = HashSet::new();
         self.list.retain(|problem| {
             let span = problem.place().map(|place| place.span);

@@ -163,7 +163,7 @@ pub struct Span {
 
 impl Span {
     /// `len` bytes from byte `start` of a text that is no file of [`Sources`] yet.
-    pub fn at_byte(text: &str, start: usize, len: usize) -> Self {
+    pub(crate) fn at_byte(text: &str, start: usize, len: usize) -> Self {
         let before = &text[..start];
         let line_start = before.rfind('\n').map_or(0, |at| at + 1);
         Self {

@@ -14,7 +14,7 @@ pub(crate) use names::OUTPUTS;
 pub(crate) use names::ROOTS;
 pub use names::{Names, parse_port};
 pub use place::exact;
-pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};
+pub use reach::{Endpoint, Owner, host_and_port};
 pub(crate) use read::{SHOW_OUTPUT, read_step};
 pub use read::{Template, read_setting};
 pub use split::peers;

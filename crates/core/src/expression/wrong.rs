@@ -7,7 +7,7 @@ use crate::config::nearest;
 #[error("`{expression}`: {reason}")]
 pub struct Wrong {
     /// The expression, from its braces to its braces.
-    pub expression: String,
+    pub(crate) expression: String,
     /// What is wrong with it, as a clause.
     pub reason: String,
     /// What to do, as sentences.

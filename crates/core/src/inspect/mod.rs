@@ -19,8 +19,7 @@ mod unknown_keys;
 mod validation;
 
 pub use doctor::{Diagnosis, Doctor};
-pub use garbage::Garbage;
-pub use listing::{ActiveFault, ClusterRow, InstanceRow, Listing, LiveDetails, class_name};
+pub use listing::{ClusterRow, InstanceRow, class_name};
 pub use machine::Machine;
 pub use preflight::obstacle_problems;
 pub use settings::{KINDS_BY_NAME, split_description};

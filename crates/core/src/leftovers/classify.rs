@@ -35,7 +35,7 @@ pub enum Class {
 
 impl Class {
     /// Whether it was left behind; with `all`, what instances use that exist counts as well.
-    pub fn is_left(&self, all: bool) -> bool {
+    pub(crate) fn is_left(&self, all: bool) -> bool {
         match self {
             Self::Killed(_)
             | Self::Unconfigured
@@ -104,7 +104,7 @@ pub struct Facts {
     /// The members of the clusters that the configuration has.
     clusters: BTreeMap<String, Vec<String>>,
     /// The states that there are; none where one cannot be read.
-    pub states: BTreeMap<String, Option<Map<String, Value>>>,
+    pub(crate) states: BTreeMap<String, Option<Map<String, Value>>>,
     /// Names of the instances and clusters of other configurations, as `KITCHEN_YAML` chose them, that
     /// are still there.
     elsewhere: BTreeSet<String>,
@@ -132,7 +132,7 @@ impl Facts {
     }
 
     /// Reads all states anew.
-    pub fn read_states(&mut self, project: &Project) -> Result<(), Error> {
+    pub(crate) fn read_states(&mut self, project: &Project) -> Result<(), Error> {
         let read = project.state_files()?.into_iter().map(|(name, file)| {
             let values = file.read().ok();
             (name, values)
@@ -189,7 +189,7 @@ impl Facts {
 
     /// The locks under which something of `identity` is worked on: by the labels, and by the
     /// configuration as it is now.
-    pub fn locks(&self, identity: &Identity) -> BTreeSet<String> {
+    pub(crate) fn locks(&self, identity: &Identity) -> BTreeSet<String> {
         let by_label = identity.cluster.as_ref().unwrap_or(&identity.instance);
         let now = self.instances.get(&identity.instance);
         now.into_iter().chain([by_label]).cloned().collect()

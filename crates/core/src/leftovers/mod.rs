@@ -7,5 +7,7 @@ mod remove;
 mod survey;
 
 pub use classify::Class;
-pub use remove::{How, Outcome, Row, remove};
-pub use survey::{Silent, Survey, Thing, survey};
+pub(crate) use remove::remove;
+pub use remove::{How, Outcome, Row};
+pub(crate) use survey::Silent;
+pub use survey::survey;

@@ -31,7 +31,7 @@ pub struct Thing {
     /// The driver that listed it.
     pub asked: Arc<Asked>,
     /// Whether no driver lists it: there is a state of it.
-    pub noted: bool,
+    pub(crate) noted: bool,
 }
 
 /// A driver that could not be asked.

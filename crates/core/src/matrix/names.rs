@@ -55,7 +55,7 @@ impl Filter {
     }
 
     /// Whether the platform passes; `includes` beats `excludes`.
-    pub fn lets(&self, platform: &str) -> bool {
+    pub(crate) fn lets(&self, platform: &str) -> bool {
         let any = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.matches(platform));
         match (self.includes.is_empty(), self.excludes.is_empty()) {
             (false, _) => any(&self.includes),

@@ -7,7 +7,7 @@ use fancy_regex::{CompileError, Error, ParseError, Regex, RegexBuilder};
 
 /// A name, or a regular expression between slashes (lib/kitchen/platform_filter.rb).
 #[derive(Clone, Debug)]
-pub enum Pattern {
+pub(crate) enum Pattern {
     /// Matches what is called so.
     Name(String),
     /// Matches what it finds itself in.

@@ -11,7 +11,7 @@ use crate::state::{ClusterRecord, Project};
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// The last action of each instance that has one.
-    pub last_actions: HashMap<String, String>,
+    pub(crate) last_actions: HashMap<String, String>,
     /// The instances whose last action failed.
     pub failed: HashSet<String>,
     /// What each cluster has done.

@@ -128,7 +128,7 @@ impl Task {
     }
 
     /// What there is to run for `step` of `instance`.
-    pub fn found_tests(&self, instance: &str, step: Option<&Step>) -> Option<&FoundTests> {
+    pub(crate) fn found_tests(&self, instance: &str, step: Option<&Step>) -> Option<&FoundTests> {
         self.tests.get(&verified(instance, step))
     }
 }

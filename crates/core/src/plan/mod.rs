@@ -29,19 +29,22 @@ pub(crate) use api::requirements::Requirements;
 pub(crate) use checks::expressions::{find_misnamed, mentions_port};
 pub(crate) use command_text::{host_words, posix_command, runs_one_of};
 pub use commands::cluster::find_step_number;
-pub use commands::mutation::{CannotSwitchOff, Mutation};
+pub use commands::mutation::Mutation;
 pub use commands::shrink::fewest;
-pub use commands::strays::{Strays, as_made, made_otherwise};
-pub use context::{context, context_of};
+pub(crate) use commands::strays::Strays;
+pub use commands::strays::{as_made, made_otherwise};
+pub(crate) use context::context;
+pub use context::context_of;
 pub(crate) use context::{name_peers_file, plugin_context};
 pub use facts::Facts;
-pub use obstacle::Obstacle;
+pub(crate) use obstacle::Obstacle;
 pub(crate) use obstacle::{module_without_machine, no_machine};
 pub(crate) use ports::{
     MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };
 pub(crate) use task::Gap;
-pub use task::{FoundTests, Item, Plan, Sought, Subject, Task};
+pub(crate) use task::Sought;
+pub use task::{Item, Plan, Subject, Task};
 pub(crate) use title::TitleUse;
 
 pub use planner::Planner;

@@ -14,7 +14,7 @@ pub struct Obstacle {
     /// Where it is written.
     pub at: Option<Origin>,
     /// Whether the project's files alone decide it, on whatever workstation they are.
-    pub of_files: bool,
+    pub(crate) of_files: bool,
     /// A path of the workstation is missing. It stops nothing where something that runs before may
     /// make it, nor an instance of no cluster.
     pub missing: bool,

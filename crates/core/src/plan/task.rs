@@ -35,7 +35,7 @@ impl Subject {
     }
 
     /// Whether it is one member of a cluster, without the others.
-    pub fn is_member(&self) -> bool {
+    pub(crate) fn is_member(&self) -> bool {
         matches!(self, Self::Instance(instance) if instance.cluster.is_some())
     }
 
@@ -78,7 +78,7 @@ pub struct Task {
     /// Why it cannot run.
     pub obstacles: Vec<Obstacle>,
     /// Paths that are missing and may be there in time; each is among the warnings as well.
-    pub doubts: Vec<Obstacle>,
+    pub(crate) doubts: Vec<Obstacle>,
     /// The obstacles by which a plugin refuses its settings, although no file may have their key.
     pub(crate) refused_settings: Vec<Obstacle>,
     /// For each verify, the directory whose tests run and the directories that it hides.
@@ -241,7 +241,7 @@ impl Task {
     }
 
     /// Whether the work begins with the end of all that could be broken.
-    pub fn begins_anew(&self) -> bool {
+    pub(crate) fn begins_anew(&self) -> bool {
         let all = match &self.cluster {
             Some(cluster) => cluster.members.len(),
             None => self.subject.members().len(),

@@ -33,7 +33,7 @@ pub use masked::MaskedCopy;
 pub use printed::line;
 pub use provenance::Provenance;
 pub use reader::{Ending, check_format, read};
-pub use store::{Entry, Keep, NoRun, Runs};
+pub use store::{Entry, Keep, Runs};
 pub use writer::Writer;
 
 /// Version of the form of a record. It changes when an old reader would misunderstand a new
@@ -44,7 +44,7 @@ pub const VERSION: u32 = Format::RECORD.version;
 pub const EVENTS: &str = "events.ndjson";
 
 /// Name of the verdict beside it: made from the record, so that it need not be read to list runs.
-pub const VERDICT: &str = "verdict.json";
+pub(crate) const VERDICT: &str = "verdict.json";
 
 /// The first line of a record.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -20,7 +20,7 @@ const NAMED: usize = 3;
 /// Machines from which a test can go on.
 #[derive(Clone, Debug)]
 pub struct Start {
-    pub point: Point,
+    pub(crate) point: Point,
     /// None: the machines are there.
     pub snapshot: Option<Snapshot>,
 }
@@ -159,7 +159,7 @@ impl Assessment {
     }
 
     /// Gives up the best start, which has turned out to be of no use.
-    pub fn give_up(&mut self, why: String) {
+    pub(crate) fn give_up(&mut self, why: String) {
         self.starts.remove(0);
         self.loss = Some(why);
     }

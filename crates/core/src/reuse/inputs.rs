@@ -41,7 +41,7 @@ impl Inputs {
     }
 
     /// An input that was written to since `before`. An image may have arrived meanwhile.
-    pub fn touched<'a>(&'a self, before: &'a Self) -> Option<&'a String> {
+    pub(crate) fn touched<'a>(&'a self, before: &'a Self) -> Option<&'a String> {
         let mut all = self
             .changed(before)
             .into_iter()

@@ -9,10 +9,12 @@ mod inputs;
 mod point;
 mod stage;
 
-pub use assessment::{Assessment, Start};
+pub use assessment::Assessment;
+pub(crate) use assessment::Start;
 pub(crate) use failed::FailedRun;
 pub use files::Files;
+pub(crate) use inputs::Inputs;
+pub use inputs::Reader;
 pub(crate) use inputs::is_step_text;
-pub use inputs::{Inputs, Reader};
 pub use point::{Done, Marks, Passed, Point, Running};
 pub use stage::{Stage, stages};

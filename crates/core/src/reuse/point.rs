@@ -38,7 +38,7 @@ pub struct Running {
 
 impl Running {
     /// Something that it has and `other` has not, such as `listens on port 80`.
-    pub fn more_than(&self, other: &Self) -> Option<String> {
+    pub(crate) fn more_than(&self, other: &Self) -> Option<String> {
         let program = || {
             let mut all = self.programs.iter();
             let (name, _) = all.find(|(name, count)| other.programs.get(*name) < Some(count))?;
@@ -51,7 +51,7 @@ impl Running {
 
     /// Something but a port that it has lost since `before`, such as `has fewer routes`. How often a
     /// program runs does not count: workers come and go.
-    pub fn lost_since(&self, before: &Self) -> Option<String> {
+    pub(crate) fn lost_since(&self, before: &Self) -> Option<String> {
         let mut programs = before.programs.keys();
         if let Some(name) = programs.find(|it| !self.programs.contains_key(*it)) {
             return Some(format!("no longer runs a process `{name}`"));
@@ -88,7 +88,7 @@ impl Point {
     }
 
     /// Where the point of a checkpoint is.
-    pub fn file_of(snapshot: &Snapshot) -> PathBuf {
+    pub(crate) fn file_of(snapshot: &Snapshot) -> PathBuf {
         snapshot.point_file()
     }
 
@@ -165,7 +165,7 @@ impl Marks {
     }
 
     /// As [`Marks::key`], but makes one. If its file is damaged, nothing is reused.
-    pub fn new_key(&self) -> io::Result<[u8; 32]> {
+    pub(crate) fn new_key(&self) -> io::Result<[u8; 32]> {
         let (file, key) = (
             self.current.with_file_name("key"),
             rand::random::<[u8; 32]>(),

@@ -28,7 +28,7 @@ impl Stage {
 
     /// Whether machines still count as what they were, after it has `passed` or failed. Tests are
     /// trusted to leave nothing behind, unless they have `reuse: false`.
-    pub fn only_looks(&self, passed: bool) -> bool {
+    pub(crate) fn only_looks(&self, passed: bool) -> bool {
         let looks = |step: &Step| step.form().is_read_only || (step.options.idempotent && passed);
         self.node.as_ref().is_some_and(|node| {
             let may_fail = node

@@ -21,17 +21,19 @@ mod reuse;
 pub(crate) mod search_cache;
 mod services;
 
+#[doc(inline)]
 pub use crate::event::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
 };
 pub use crate::steps::checks::heartbeat::asker_main;
-pub use actions::hook_settings::check as check_hook;
+pub(crate) use actions::hook_settings::check as check_hook;
 pub use control::{Approver, Control};
 pub use engine::dispatcher::RunHandle;
 pub(crate) use engine::dispatcher::start_with_config;
-pub use events::summary::{StepSummary, SubjectSummary, Summary};
-pub use kitchen::{Kitchen, Options, Stop};
+pub use events::summary::{SubjectSummary, Summary};
+pub(crate) use kitchen::Kitchen;
+pub use kitchen::{Options, Stop};
 pub(crate) use monitor::cause::mask_apparent_secrets;
 pub use mutation::{CheckCoverage, MutatedRun};
-pub use requests::protocol::{STEP_SOCKET_VARIABLE, StepReply, request_step};
+pub use requests::protocol::{STEP_SOCKET_VARIABLE, request_step};

@@ -154,7 +154,7 @@ impl Snapshot {
         self.name.starts_with("reuse:")
     }
 
-    pub fn disk(&self, instance: &str) -> Disk {
+    pub(crate) fn disk(&self, instance: &str) -> Disk {
         let snapshot = self
             .directory
             .file_name()

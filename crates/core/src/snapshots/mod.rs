@@ -6,5 +6,6 @@ mod manifest;
 mod retention;
 mod store;
 
-pub use manifest::{Knowledge, SavedMember, Snapshot};
+pub use manifest::Snapshot;
+pub(crate) use manifest::{Knowledge, SavedMember};
 pub use store::Store;

@@ -149,7 +149,7 @@ impl Store<'_> {
     }
 
     /// The snapshots of `subject` that are incomplete or over a limit. Those in `spared` are never.
-    pub fn surplus(&self, subject: &str, spared: &[String]) -> Vec<Snapshot> {
+    pub(crate) fn surplus(&self, subject: &str, spared: &[String]) -> Vec<Snapshot> {
         let (complete, mut surplus): (Vec<_>, Vec<_>) = self
             .of(subject)
             .into_iter()

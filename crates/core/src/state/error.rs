@@ -55,12 +55,12 @@ impl NewerFormat {
         "A newer version of the kitchen wrote this file, so it is left as it is. Use that version.";
 
     /// The error of reading the file at `path`.
-    pub fn in_file(self, path: &Path) -> Error {
+    pub(crate) fn in_file(self, path: &Path) -> Error {
         Error::unreadable(path, self.into())
     }
 
     /// Whether `error` was made from a `NewerFormat`.
-    pub fn is_cause_of(error: &io::Error) -> bool {
+    pub(crate) fn is_cause_of(error: &io::Error) -> bool {
         error
             .get_ref()
             .is_some_and(|cause| cause.downcast_ref::<Self>().is_some())

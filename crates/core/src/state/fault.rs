@@ -55,11 +55,11 @@ pub enum Impact {
 
 impl Impact {
     /// Whether the member cannot answer.
-    pub fn is_power(self) -> bool {
+    pub(crate) fn is_power(self) -> bool {
         matches!(self, Self::Off | Self::Paused)
     }
 
-    pub fn is_links(self) -> bool {
+    pub(crate) fn is_links(self) -> bool {
         self == Self::Links
     }
 

@@ -97,7 +97,7 @@ impl StateFile {
     }
 
     /// Moves a file that cannot be read to `<instance>.yml.broken`; gives the new place.
-    pub fn set_aside(&self) -> Result<PathBuf, Error> {
+    pub(crate) fn set_aside(&self) -> Result<PathBuf, Error> {
         let aside = (1..).map(|count| match count {
             1 => self.path.with_extension("yml.broken"),
             _ => self.path.with_extension(format!("yml.broken-{count}")),

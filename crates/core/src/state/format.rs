@@ -22,25 +22,25 @@ impl Format {
     /// `runs/RUN/events.ndjson`, `verdict.json` and the report in JSON.
     pub const RECORD: Self = Self::new("record", 1);
     /// `INSTANCE.yml`. Its other keys belong to Test Kitchen and to plugins, so this one has a prefix.
-    pub const STATE: Self = Self::new("banquet_format", 1);
+    pub(crate) const STATE: Self = Self::new("banquet_format", 1);
     /// `clusters/CLUSTER.yml`.
-    pub const CLUSTER: Self = Self::new("format", 2);
+    pub(crate) const CLUSTER: Self = Self::new("format", 2);
     /// `clusters/CLUSTER/held.json`.
-    pub const HELD_FAULTS: Self = Self::new("format", 1);
+    pub(crate) const HELD_FAULTS: Self = Self::new("format", 1);
     /// `clusters/CLUSTER/resume.inputs`.
-    pub const RESUME_INPUTS: Self = Self::new("format", 2);
+    pub(crate) const RESUME_INPUTS: Self = Self::new("format", 2);
     /// `reuse/SUBJECT.json`, `reuse/SUBJECT.failed`, and `point.json` of a checkpoint.
-    pub const REUSE: Self = Self::new("format", 1);
+    pub(crate) const REUSE: Self = Self::new("format", 1);
     /// `snapshot.json`, and the disks beside it.
-    pub const SNAPSHOT: Self = Self::new("format", 1);
+    pub(crate) const SNAPSHOT: Self = Self::new("format", 1);
     /// `plugins.json`.
-    pub const PLUGINS: Self = Self::new("format", 1);
+    pub(crate) const PLUGINS: Self = Self::new("format", 1);
     /// `project`.
-    pub const PROJECT: Self = Self::new("format", 1);
+    pub(crate) const PROJECT: Self = Self::new("format", 1);
     /// `serve/requests/RUN.json`.
     pub const REQUEST: Self = Self::new("format", 1);
     /// `runs/RUN/exploration.json` and `explore/last.json`.
-    pub const EXPLORATION: Self = Self::new("format", 1);
+    pub(crate) const EXPLORATION: Self = Self::new("format", 1);
 
     const fn new(key: &'static str, version: u32) -> Self {
         Self { key, version }
@@ -86,7 +86,7 @@ impl Format {
     }
 
     /// Fails if the file at `path` has a newer format. A missing or unreadable file passes.
-    pub fn check_file(self, path: &Path) -> Result<(), Error> {
+    pub(crate) fn check_file(self, path: &Path) -> Result<(), Error> {
         let Ok(Some(text)) = read_if_there(path) else {
             return Ok(());
         };

@@ -27,9 +27,9 @@ pub struct Lock {
     file: File,
     /// The last holder, if it ended without letting go: it was killed, and what it had asked an
     /// engine for may still come.
-    pub killed: Option<Holder>,
+    pub(crate) killed: Option<Holder>,
     /// Whether nobody took it before, or `.kitchen` was lost since.
-    pub is_new: bool,
+    pub(crate) is_new: bool,
     /// What the file holds once it is let go.
     remains: Option<Holder>,
 }

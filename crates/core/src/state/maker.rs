@@ -43,7 +43,7 @@ impl Maker {
     }
 
     /// `state` with this note, unless it has one.
-    pub fn noted_in(&self, state: &mut Map<String, Value>) {
+    pub(crate) fn noted_in(&self, state: &mut Map<String, Value>) {
         if !Self::is_noted_in(state)
             && let Ok(note) = serde_json::to_value(self)
         {

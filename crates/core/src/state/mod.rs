@@ -14,13 +14,16 @@ mod migrate;
 mod project;
 mod record;
 
-pub use error::{Error, Holder, NewerFormat};
-pub use fault::{Impact, Site, StoredFault};
-pub use file::StateFile;
+pub(crate) use error::Holder;
+pub use error::{Error, NewerFormat};
+pub use fault::Impact;
+pub(crate) use fault::{Site, StoredFault};
+pub(crate) use file::StateFile;
 pub use format::Format;
 pub(crate) use held::HeldFaults;
 pub use lock::{Found, Lock};
-pub use maker::{Maker, is_state};
+pub use maker::Maker;
+pub(crate) use maker::is_state;
 pub use project::{Project, project_id, unique_id};
 pub use record::{Broken, ClusterRecord, Ended};
 

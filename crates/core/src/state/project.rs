@@ -35,7 +35,7 @@ impl Project {
 
     /// Whether a state that was noted with the configuration `file` belongs to another one than this,
     /// which is still there.
-    pub fn is_anothers(&self, file: Option<&Path>) -> bool {
+    pub(crate) fn is_anothers(&self, file: Option<&Path>) -> bool {
         let usual = || ["kitchen.yml", ".kitchen.yml"].map(|name| self.root.join(name));
         let is_there = match file {
             Some(file) => file.is_file(),
@@ -76,14 +76,14 @@ impl Project {
     }
 
     /// The instances whose states have a newer format, each with its refusal.
-    pub fn newer_states(&self) -> BTreeMap<String, Error> {
+    pub(crate) fn newer_states(&self) -> BTreeMap<String, Error> {
         let files = self.state_files().unwrap_or_default().into_iter();
         let errors = files.filter_map(|(name, file)| Some((name, file.read().err()?)));
         errors.filter(|(_, it)| it.is_newer_format()).collect()
     }
 
     /// The clusters whose records have a newer format, each with its refusal.
-    pub fn newer_clusters(&self) -> BTreeMap<String, Error> {
+    pub(crate) fn newer_clusters(&self) -> BTreeMap<String, Error> {
         let kitchen = self.kitchen();
         let refusal = |name: String| {
             let error = ClusterRecord::check_format(&kitchen, &name).err()?;
@@ -95,7 +95,7 @@ impl Project {
 
     /// The directory of which `.kitchen` is a copy, if that is still there: the machines in the states
     /// are its own.
-    pub fn copied_from(&self) -> Option<PathBuf> {
+    pub(crate) fn copied_from(&self) -> Option<PathBuf> {
         let root = self.root.canonicalize().ok()?;
         let kept = Kept::read(&root)?;
         let original = Kept::read(&kept.directory)?;
@@ -106,7 +106,7 @@ impl Project {
 
     /// Takes the states of [`Project::copied_from`] out of sight: they go to `.kitchen/copied`. Those
     /// of a newer format stay, because no command uses them.
-    pub fn disown(&self) -> std::io::Result<()> {
+    pub(crate) fn disown(&self) -> std::io::Result<()> {
         let aside = self.kitchen().join("copied");
         std::fs::create_dir_all(&aside)?;
         let newer = self.newer_states();
@@ -143,7 +143,7 @@ impl Project {
     }
 
     /// The log file of an instance.
-    pub fn log_file(&self, instance: &str) -> PathBuf {
+    pub(crate) fn log_file(&self, instance: &str) -> PathBuf {
         self.kitchen().join("logs").join(format!("{instance}.log"))
     }
 }

@@ -67,22 +67,22 @@ impl Broken {
     }
 
     /// Since when, for people.
-    pub fn when(&self) -> impl std::fmt::Display {
+    pub(crate) fn when(&self) -> impl std::fmt::Display {
         self.since.strftime("%Y-%m-%d %H:%M:%S UTC")
     }
 
     /// Whether it concerns `instance`.
-    pub fn concerns(&self, instance: &str) -> bool {
+    pub(crate) fn concerns(&self, instance: &str) -> bool {
         self.instances().any(|it| it == instance)
     }
 
     /// Whether it stays in force when its members are destroyed.
-    pub fn outlives_members(&self) -> bool {
+    pub(crate) fn outlives_members(&self) -> bool {
         self.fault.impact == Impact::At(Site::Workstation)
     }
 
     /// The same after `instance` is destroyed; none where nothing is left of it.
-    pub fn without(mut self, instance: &str) -> Option<Self> {
+    pub(crate) fn without(mut self, instance: &str) -> Option<Self> {
         if self.outlives_members() {
             return Some(self);
         }

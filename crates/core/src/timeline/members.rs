@@ -138,7 +138,7 @@ pub enum Change {
 
 impl Change {
     /// Whether a machine cannot do this to itself.
-    pub fn is_from_outside(self) -> bool {
+    pub(crate) fn is_from_outside(self) -> bool {
         matches!(
             self,
             Self::Removed | Self::Paused | Self::Ended(Some(Ending::Outside))
@@ -146,7 +146,7 @@ impl Change {
     }
 
     /// Whether the machine or its main process is known to have ended by itself.
-    pub fn is_crash(self) -> bool {
+    pub(crate) fn is_crash(self) -> bool {
         matches!(self, Self::Ended(Some(it)) | Self::Restarted(Some(it)) if it != Ending::Outside)
     }
 }

@@ -19,4 +19,5 @@ pub use file::FILE_NAME;
 pub(crate) use file::{Listener, Timeline, mask_entry};
 pub(crate) use graph::{Graph, count_messages, list_links};
 pub use reader::{Line, Reader, open};
-pub use service::{Availability, NamedOperation, Period, Repetitions, Unsteady};
+pub use service::NamedOperation;
+pub(crate) use service::{Availability, Period, Repetitions, Unsteady};

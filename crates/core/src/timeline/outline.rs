@@ -82,18 +82,18 @@ impl Outline {
         accepted.any(|name| name == code.name())
     }
 
-    pub fn step_has(&self, path: &[usize], wanted: Trait) -> bool {
+    pub(crate) fn step_has(&self, path: &[usize], wanted: Trait) -> bool {
         self.steps.get(path).is_some_and(|step| step.has(wanted))
     }
 
-    pub fn suite_of<'a>(&'a self, instance: &'a str) -> &'a str {
+    pub(crate) fn suite_of<'a>(&'a self, instance: &'a str) -> &'a str {
         self.members
             .get(instance)
             .map_or(instance, |member| &member.suite)
     }
 
     /// Whether the suites of two instances differ only in their numbers, as web1 and web2 do.
-    pub fn are_alike<'a>(&'a self, first: &'a str, second: &'a str) -> bool {
+    pub(crate) fn are_alike<'a>(&'a self, first: &'a str, second: &'a str) -> bool {
         let stem = |name| {
             self.suite_of(name)
                 .trim_end_matches(|last: char| last.is_ascii_digit())
@@ -102,13 +102,13 @@ impl Outline {
     }
 
     /// Whether a block such as `during` holds the step at `path`.
-    pub fn is_in_background_block(&self, path: &[usize]) -> bool {
+    pub(crate) fn is_in_background_block(&self, path: &[usize]) -> bool {
         let mut blocks = (1..path.len()).filter_map(|end| self.steps.get(&path[..end]));
         blocks.any(|block| block.background.is_some())
     }
 
     /// Whether the two steps are in branches of a block that overlap in time.
-    pub fn run_side_by_side(&self, first: &[usize], second: &[usize]) -> bool {
+    pub(crate) fn run_side_by_side(&self, first: &[usize], second: &[usize]) -> bool {
         let depth = first
             .iter()
             .zip(second)

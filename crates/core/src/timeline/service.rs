@@ -22,7 +22,7 @@ impl Period {
     }
 
     /// The length of the time that is in both.
-    pub fn shared_time(self, other: Self) -> u64 {
+    pub(crate) fn shared_time(self, other: Self) -> u64 {
         Self::new(self.began.max(other.began), self.ended.min(other.ended)).length()
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// The client in a [`Message`] that comes from no member.
-pub const WRITER: &str = "(write)";
+pub(crate) const WRITER: &str = "(write)";
 
 /// The end of a step with the commands `write` and `read`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -147,7 +147,7 @@ impl Problem {
     }
 
     /// `read` is the name of the command, and `length` the number of its lines, in words.
-    pub fn stalled_read(read: &str, length: &str) -> Self {
+    pub(crate) fn stalled_read(read: &str, length: &str) -> Self {
         let summary = format!(
             "{read} stays at {length} and lacks new ids, even without a fault, so it probably returns only a page"
         );
@@ -185,7 +185,7 @@ impl fmt::Display for Piece {
 }
 
 impl Message {
-    pub fn sender(&self) -> &str {
+    pub(crate) fn sender(&self) -> &str {
         if self.is_reply {
             &self.server
         } else {
@@ -193,7 +193,7 @@ impl Message {
         }
     }
 
-    pub fn receiver(&self) -> &str {
+    pub(crate) fn receiver(&self) -> &str {
         if self.is_reply {
             &self.client
         } else {
@@ -203,7 +203,7 @@ impl Message {
 }
 
 impl Sweep {
-    pub fn describe_outlasted(&self) -> Option<String> {
+    pub(crate) fn describe_outlasted(&self) -> Option<String> {
         (self.outlasted > 0).then(|| {
             format!(
                 "a client was not seen to give up on {} of the held replies",

@@ -11,7 +11,7 @@ mod lasting;
 mod of;
 mod part;
 pub mod progress;
-pub mod rules;
+pub(crate) mod rules;
 pub mod stored;
 pub mod text;
 
@@ -23,7 +23,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use approval::Approval;
+pub(crate) use approval::Approval;
 pub use case::{Case, Counts, Kind};
 pub use cases::{OTHERS, UNTESTED};
 pub use faults::{Fault, Heartbeat, Outage, moment};

@@ -15,10 +15,8 @@ mod iptables;
 pub mod kernel;
 mod limits;
 mod nft;
-#[allow(missing_docs)]
 pub mod rules;
 mod script;
-#[allow(missing_docs)]
 pub mod tap;
 
 use std::net::IpAddr;

@@ -138,7 +138,7 @@ pub(in crate::explore) struct Scenario {
 
 impl Scenario {
     /// The usual values.
-    pub const BASE: Self = Self {
+    pub(crate) const BASE: Self = Self {
         fault: "",
         variation: "brief",
         suffix: |_| String::new(),
@@ -164,19 +164,19 @@ impl Scenario {
         advice: None,
     };
 
-    pub fn is_of_link(&self) -> bool {
+    pub(crate) fn is_of_link(&self) -> bool {
         matches!(
             self.effect,
             Effect::Reorders | Effect::CutsLink | Effect::SlowsLink | Effect::AtMessages(_)
         )
     }
 
-    pub fn is_sweep(&self) -> bool {
+    pub(crate) fn is_sweep(&self) -> bool {
         matches!(self.effect, Effect::AtMessages(_))
     }
 
     /// Whether it runs only with `--write`.
-    pub fn needs_work(&self) -> bool {
+    pub(crate) fn needs_work(&self) -> bool {
         self.writers != Writers::Throughout
     }
 
@@ -217,11 +217,11 @@ impl Experiment {
         }
     }
 
-    pub fn with_form(&self, form: Form) -> Self {
+    pub(crate) fn with_form(&self, form: Form) -> Self {
         Self::new(self.scenario, form, self.cast.clone())
     }
 
-    pub fn with_cast(&self, cast: Cast) -> Self {
+    pub(crate) fn with_cast(&self, cast: Cast) -> Self {
         Self {
             cast,
             ..self.clone()
@@ -268,15 +268,15 @@ impl Experiment {
         }
     }
 
-    pub fn is_long(&self) -> bool {
+    pub(crate) fn is_long(&self) -> bool {
         matches!(self.form, Form::Long | Form::Longer)
     }
 
-    pub fn needs_luck(&self) -> bool {
+    pub(crate) fn needs_luck(&self) -> bool {
         self.scenario.needs_luck || self.form == Form::Busy
     }
 
-    pub fn needs_unsaved_data(&self) -> bool {
+    pub(crate) fn needs_unsaved_data(&self) -> bool {
         let target = &self.cast.target;
         self.scenario.needs_unsaved_data
             && self.form == Form::Plain
@@ -295,13 +295,13 @@ impl Experiment {
     }
 
     /// Whether other replicas should do the work of its target meanwhile.
-    pub fn takes_one_replica(&self) -> bool {
+    pub(crate) fn takes_one_replica(&self) -> bool {
         self.cast.target.is_redundant
             && matches!(self.scenario.effect, Effect::SwitchesOff | Effect::Silences)
     }
 
     /// The targets that their clients lose.
-    pub fn lost_targets(&self) -> Vec<&Target> {
+    pub(crate) fn lost_targets(&self) -> Vec<&Target> {
         match self.scenario.effect {
             Effect::CutsLink | Effect::SlowsLink => vec![&self.cast.other],
             Effect::Reorders => vec![&self.cast.target],
@@ -309,13 +309,13 @@ impl Experiment {
         }
     }
 
-    pub fn lost_services(&self) -> BTreeSet<String> {
+    pub(crate) fn lost_services(&self) -> BTreeSet<String> {
         let singles = self.lost_targets().into_iter().flat_map(Target::singles);
         singles.map(|target| target.service.clone()).collect()
     }
 
     /// The experiments that are one step milder. The most promising one comes first.
-    pub fn list_milder(&self) -> Vec<Self> {
+    pub(crate) fn list_milder(&self) -> Vec<Self> {
         if self.cast.has_group() {
             return self.list_smaller_groups();
         }
@@ -331,7 +331,7 @@ impl Experiment {
     }
 
     /// The same experiment on each single service or link of its groups.
-    pub fn list_parts(&self) -> Vec<Self> {
+    pub(crate) fn list_parts(&self) -> Vec<Self> {
         let mut parts = Vec::new();
         for target in self.cast.target.singles() {
             let others = self.cast.other.singles().iter();

@@ -118,7 +118,7 @@ pub(in crate::explore) struct Probe {
 
 impl Probe {
     /// One that cannot fail.
-    pub fn lenient(length: Duration, limit: Duration) -> Self {
+    pub(crate) fn lenient(length: Duration, limit: Duration) -> Self {
         Self {
             count: 1,
             length: Some(length),
@@ -145,7 +145,7 @@ pub(in crate::explore) struct Dialect<'a> {
 }
 
 impl Step {
-    pub fn replaces_machines(&self) -> bool {
+    pub(crate) fn replaces_machines(&self) -> bool {
         match self {
             Self::Recreate(_) => true,
             Self::UnderTraffic(steps) => steps.iter().any(Self::replaces_machines),

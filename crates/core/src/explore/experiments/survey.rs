@@ -66,7 +66,7 @@ impl Survey {
     }
 
     /// The replicas of `service` that have a fixed name.
-    pub fn named_replicas(&self, service: &str) -> impl Iterator<Item = &Target> {
+    pub(crate) fn named_replicas(&self, service: &str) -> impl Iterator<Item = &Target> {
         let replicas = self.replicas.get(service).into_iter().flatten();
         replicas.filter(|replica| replica.extent == Extent::Replica)
     }
@@ -84,7 +84,7 @@ impl Survey {
     }
 
     /// The result of [`Self::members`], except a target that is the whole cluster.
-    pub fn members_with_peers(&self) -> Vec<Cast> {
+    pub(crate) fn members_with_peers(&self) -> Vec<Cast> {
         let mut casts = self.members();
         casts.retain(|cast| self.services.len() > 1 || cast.target.extent != Extent::Service);
         casts
@@ -103,7 +103,7 @@ impl Survey {
     }
 
     /// Like [`Self::links`], with a whole service on both sides of the links among its replicas.
-    pub fn links_between_services(&self) -> Vec<Cast> {
+    pub(crate) fn links_between_services(&self) -> Vec<Cast> {
         let widen = |cast: Cast| {
             Some(Cast::two(
                 self.service(&cast.target.service)?,
@@ -114,7 +114,7 @@ impl Survey {
     }
 
     /// Those, and the links from the command `write`, which is a target without members.
-    pub fn links_of_work(&self) -> Vec<Cast> {
+    pub(crate) fn links_of_work(&self) -> Vec<Cast> {
         let writer = Target {
             name: WRITER.into(),
             ..Target::default()
@@ -125,7 +125,7 @@ impl Survey {
         casts
     }
 
-    pub fn inner_services(&self) -> Vec<Cast> {
+    pub(crate) fn inner_services(&self) -> Vec<Cast> {
         self.services
             .iter()
             .filter(|service| !service.is_entrance)
@@ -142,7 +142,7 @@ impl Survey {
     }
 
     /// Each store with each of its clients that no request leads to, so that work can wait for it there.
-    pub fn stores_with_workers(&self) -> Vec<Cast> {
+    pub(crate) fn stores_with_workers(&self) -> Vec<Cast> {
         let links = self.links_between_services().into_iter();
         links
             .filter(|link| !link.target.is_requested && link.other.is_store)
@@ -152,7 +152,7 @@ impl Survey {
     }
 
     /// The second and the first replica of each service.
-    pub fn replica_pairs(&self) -> Vec<Cast> {
+    pub(crate) fn replica_pairs(&self) -> Vec<Cast> {
         let pair = |service: &Target| {
             let mut replicas = self.named_replicas(&service.name);
             let first = replicas.next()?;
@@ -162,7 +162,7 @@ impl Survey {
     }
 
     /// Each server with its client, and with the next server of that client.
-    pub fn related_pairs(&self) -> Vec<Cast> {
+    pub(crate) fn related_pairs(&self) -> Vec<Cast> {
         let mut casts = Vec::new();
         for client in &self.services {
             let servers = client.servers.iter().filter_map(|name| self.service(name));
@@ -174,30 +174,30 @@ impl Survey {
     }
 
     /// [`Self::related_pairs`] in both orders.
-    pub fn ordered_pairs(&self) -> Vec<Cast> {
+    pub(crate) fn ordered_pairs(&self) -> Vec<Cast> {
         let pairs = self.related_pairs().into_iter();
         pairs
             .flat_map(|cast| [Cast::two(&cast.other, &cast.target), cast])
             .collect()
     }
 
-    pub fn all_services(&self) -> Option<Cast> {
+    pub(crate) fn all_services(&self) -> Option<Cast> {
         let services = Target::group("all services", self.groupable.clone())?;
         Some(Cast::one(&services))
     }
 
-    pub fn all_backends(&self) -> Option<Cast> {
+    pub(crate) fn all_backends(&self) -> Option<Cast> {
         let mut backends = self.groupable.clone();
         backends.retain(Target::is_backend);
         Some(Cast::one(&Target::group("all backends", backends)?))
     }
 
-    pub fn all_links_to_backends(&self) -> Option<Cast> {
+    pub(crate) fn all_links_to_backends(&self) -> Option<Cast> {
         Cast::of_clients(&self.groupable, &self.all_backends()?.target)
     }
 
     /// The clients behind the entrance.
-    pub fn all_inner_clients(&self) -> Option<Cast> {
+    pub(crate) fn all_inner_clients(&self) -> Option<Cast> {
         let mut clients = self.groupable.clone();
         clients.retain(|service| !service.servers.is_empty() && !service.is_entrance);
         Some(Cast::one(&Target::group("all clients", clients)?))

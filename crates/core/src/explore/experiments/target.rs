@@ -56,7 +56,7 @@ impl Target {
     }
 
     /// The parts of a group, or else the target itself.
-    pub fn singles(&self) -> &[Self] {
+    pub(crate) fn singles(&self) -> &[Self] {
         if self.parts.is_empty() {
             std::slice::from_ref(self)
         } else {
@@ -65,7 +65,7 @@ impl Target {
     }
 
     /// Whether it has clients and uses no other service, as a database does.
-    pub fn is_backend(&self) -> bool {
+    pub(crate) fn is_backend(&self) -> bool {
         self.has_clients && self.servers.is_empty()
     }
 
@@ -75,7 +75,7 @@ impl Target {
     }
 
     /// Its members in a step.
-    pub fn in_step(&self) -> String {
+    pub(crate) fn in_step(&self) -> String {
         match self.extent {
             Extent::Busiest => self.name.clone(),
             Extent::Service | Extent::Replica => self.members.join(" "),
@@ -110,11 +110,11 @@ pub(in crate::explore) struct Cast {
 }
 
 impl Cast {
-    pub fn one(target: &Target) -> Self {
+    pub(crate) fn one(target: &Target) -> Self {
         Self::two(target, &Target::default())
     }
 
-    pub fn two(target: &Target, other: &Target) -> Self {
+    pub(crate) fn two(target: &Target, other: &Target) -> Self {
         Self {
             target: target.clone(),
             other: other.clone(),
@@ -122,13 +122,13 @@ impl Cast {
     }
 
     /// The `candidates` that use one of `servers`, with those servers.
-    pub fn of_clients(candidates: &[Target], servers: &Target) -> Option<Self> {
+    pub(crate) fn of_clients(candidates: &[Target], servers: &Target) -> Option<Self> {
         let clients = candidates.iter().filter(|client| client.uses(servers));
         let clients = Target::group("all clients", clients.cloned().collect())?;
         Some(Self::two(&clients, servers))
     }
 
-    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &Target> {
         let both = [&self.target, &self.other].into_iter();
         both.filter(|target| !target.members.is_empty())
     }
@@ -142,7 +142,7 @@ impl Cast {
         singles.map(|target| &target.service)
     }
 
-    pub fn has_group(&self) -> bool {
+    pub(crate) fn has_group(&self) -> bool {
         self.targets().any(|target| !target.parts.is_empty())
     }
 }

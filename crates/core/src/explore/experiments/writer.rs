@@ -51,7 +51,7 @@ impl Rounds {
         Self::series(vec![experiment.clone()])
     }
 
-    pub fn series(experiments: Vec<Experiment>) -> Self {
+    pub(crate) fn series(experiments: Vec<Experiment>) -> Self {
         Self {
             experiments,
             are_alternatives: false,
@@ -73,7 +73,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Each line that the cluster has a use for, with its step.
-    pub fn render_steps<'l>(
+    pub(crate) fn render_steps<'l>(
         &self,
         lines: impl IntoIterator<Item = &'l Line>,
     ) -> Vec<(&'l Line, Value)> {
@@ -100,7 +100,7 @@ impl<'a> Writer<'a> {
     }
 
     /// The steps from new machines to a working cluster.
-    pub fn setup(&self) -> Vec<Line> {
+    pub(crate) fn setup(&self) -> Vec<Line> {
         let stack = self.stack;
         let mut lines: Vec<Line> = self.wait_for_first_start().into_iter().collect();
         if let Some(command) = &stack.settings.prepare {
@@ -125,7 +125,7 @@ impl<'a> Writer<'a> {
     }
 
     /// A check waits by itself, but `prepare` may not.
-    pub fn wait_for_first_start(&self) -> Option<Line> {
+    pub(crate) fn wait_for_first_start(&self) -> Option<Line> {
         if self.check.is_some() && self.stack.settings.prepare.is_none() {
             return None;
         }
@@ -138,7 +138,7 @@ impl<'a> Writer<'a> {
     }
 
     /// The end of the setup.
-    pub fn first_checks(&self) -> Vec<Line> {
+    pub(crate) fn first_checks(&self) -> Vec<Line> {
         let settings = &self.stack.settings;
         let comment = if self.check.is_some() && self.check == self.stack.strict_check.as_ref() {
             "The cluster works. With `--max-redirs 0`, a redirect fails the check."
@@ -179,7 +179,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Runs the check while no member can answer.
-    pub fn blackout(&self, members: &[String]) -> Vec<Line> {
+    pub(crate) fn blackout(&self, members: &[String]) -> Vec<Line> {
         let members = members.join(" ");
         let probe = Probe::lenient(Duration::ZERO, self.whole_check() + BRIEF);
         let mut lines = vec![
@@ -218,7 +218,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Only the steps of [`Self::experiment`] that follow its repairs.
-    pub fn aftermath(&self, experiment: &Experiment) -> Vec<Line> {
+    pub(crate) fn aftermath(&self, experiment: &Experiment) -> Vec<Line> {
         self.write_script(experiment, |_| Some(Purpose::Search))
             .aftermath
     }
@@ -288,7 +288,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the file of `finding`, which has the setup and these `lines`.
-    pub fn store_reproducer(&self, finding: &Finding, lines: &[Line]) -> std::io::Result<()> {
+    pub(crate) fn store_reproducer(
+        &self,
+        finding: &Finding,
+        lines: &[Line],
+    ) -> std::io::Result<()> {
         let command = finding.reproduce_command("kitchen");
         let title = format!(
             "{}\n{}\nRun this test in the project: {command}",
@@ -333,7 +337,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Missing work gets as much time as a failing check. A double is damage as soon as its limit has passed.
-    pub fn work_limits(&self, purpose: Purpose) -> WorkLimits {
+    pub(crate) fn work_limits(&self, purpose: Purpose) -> WorkLimits {
         let settings = &self.stack.settings;
         let window = |rule: &Rule| {
             let limit = settings.limit(rule);
@@ -363,7 +367,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Shows without any fault that `write` and `read` keep their contract for so many writes.
-    pub fn work_control(&self, count: usize) -> Line {
+    pub(crate) fn work_control(&self, count: usize) -> Line {
         let mut limits = self.work_limits(Purpose::Reproduce(Severity::Delay));
         // In the first setup, it also waits for the start of the cluster.
         if self.setup_time.is_zero() {
@@ -375,7 +379,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Whether `rule` judges the experiment of `case`.
-    pub fn is_judged(&self, rule: &Rule, case: &Case<'_>) -> bool {
+    pub(crate) fn is_judged(&self, rule: &Rule, case: &Case<'_>) -> bool {
         self.stack.settings.is_on(rule)
             && !case.experiment.skipped_rules.contains(&rule.word)
             && (rule.applies)(case)
@@ -449,11 +453,11 @@ impl<'a> Writer<'a> {
         (!names.is_empty()).then(|| names.join(" "))
     }
 
-    pub fn hang_limit(&self) -> Duration {
+    pub(crate) fn hang_limit(&self) -> Duration {
         self.whole_check() + self.stack.settings.limit(&ANSWERS)
     }
 
-    pub fn whole_check(&self) -> Duration {
+    pub(crate) fn whole_check(&self) -> Duration {
         Duration::from_secs_f64(self.usual_check.as_secs_f64().ceil().max(1.0))
     }
 }

@@ -48,7 +48,7 @@ pub(in crate::explore) struct Output {
 }
 
 impl Output {
-    pub fn add_line(&mut self, suite: &str, phase: Phase, text: &str) {
+    pub(crate) fn add_line(&mut self, suite: &str, phase: Phase, text: &str) {
         if text.trim().is_empty() {
             return;
         }
@@ -62,30 +62,30 @@ impl Output {
         }
     }
 
-    pub fn enter_round(&mut self, round: usize) {
+    pub(crate) fn enter_round(&mut self, round: usize) {
         if round != self.round {
             self.round = round;
             self.of_round = Lines::default();
         }
     }
 
-    pub fn add_error(&mut self, text: &str) {
+    pub(crate) fn add_error(&mut self, text: &str) {
         if self.errors.len() == KEPT_ERRORS {
             self.errors.pop_front();
         }
         self.errors.push_back(shape(text));
     }
 
-    pub fn error_shapes(&self) -> BTreeSet<&String> {
+    pub(crate) fn error_shapes(&self) -> BTreeSet<&String> {
         self.errors.iter().collect()
     }
 
     /// The lines since the fault that were printed neither before it nor in the `usual` runs.
-    pub fn list_new(&self, usual: &Shapes) -> Lines {
+    pub(crate) fn list_new(&self, usual: &Shapes) -> Lines {
         self.select_new(&self.since_fault, usual)
     }
 
-    pub fn list_new_of_last_round(&self, usual: &Shapes) -> Lines {
+    pub(crate) fn list_new_of_last_round(&self, usual: &Shapes) -> Lines {
         self.select_new(&self.of_round, usual)
     }
 

@@ -91,7 +91,7 @@ impl Record {
         Ok(record)
     }
 
-    pub fn new_subject(&mut self, name: &str) -> String {
+    pub(crate) fn new_subject(&mut self, name: &str) -> String {
         let mut subject = format!("{name}{}", self.suffix);
         let mut count = 1;
         while !self.subjects.insert(subject.clone()) {
@@ -102,7 +102,7 @@ impl Record {
     }
 
     /// Adds an event of the run that is the subject `name`.
-    pub fn add_event(&mut self, name: &str, mut event: Event) {
+    pub(crate) fn add_event(&mut self, name: &str, mut event: Event) {
         match &mut event.kind {
             EventKind::SubjectStarted {
                 subject,
@@ -126,13 +126,13 @@ impl Record {
         self.write(&event);
     }
 
-    pub fn add_entries(&self, name: &str, entries: &[Entry]) {
+    pub(crate) fn add_entries(&self, name: &str, entries: &[Entry]) {
         for entry in entries {
             self.timeline.append(name, entry);
         }
     }
 
-    pub fn store_results(&self, json: &str) -> io::Result<()> {
+    pub(crate) fn store_results(&self, json: &str) -> io::Result<()> {
         private::replace_volatile(&self.directory.join(Exploration::FILE), json.as_bytes())
     }
 

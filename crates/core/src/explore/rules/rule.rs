@@ -36,7 +36,7 @@ pub(in crate::explore) struct Rule {
 
 impl Rule {
     /// The usual values.
-    pub const BASE: Self = Self {
+    pub(crate) const BASE: Self = Self {
         word: "",
         key: "",
         family: "",
@@ -51,7 +51,7 @@ impl Rule {
         judge: |_, _| None,
     };
 
-    pub fn is_about_work(&self) -> bool {
+    pub(crate) fn is_about_work(&self) -> bool {
         self.phase == Phase::Audit
     }
 }
@@ -66,7 +66,7 @@ pub(in crate::explore) enum Purpose {
 
 impl Purpose {
     /// See [`Case::window`].
-    pub fn window(self, limit: Duration, patience: Duration) -> Duration {
+    pub(crate) fn window(self, limit: Duration, patience: Duration) -> Duration {
         match self {
             Self::Search => Duration::from_secs((limit + patience).as_secs() / 2),
             Self::Reproduce(Severity::Damage) => patience,
@@ -94,24 +94,24 @@ pub(in crate::explore) struct Case<'a> {
 }
 
 impl Case<'_> {
-    pub fn is_search(&self) -> bool {
+    pub(crate) fn is_search(&self) -> bool {
         self.purpose == Purpose::Search
     }
 
     /// How long a step waits for a failure to end. The search leaves the second half of the patience to
     /// the confirmation.
-    pub fn window(&self) -> Duration {
+    pub(crate) fn window(&self) -> Duration {
         self.purpose.window(self.limit, self.patience)
     }
 
     /// Names the experiment, or the fault and the message at which its sweep has failed.
-    pub fn describe_event(&self, trace: &Trace) -> String {
+    pub(crate) fn describe_event(&self, trace: &Trace) -> String {
         trace
             .describe_culprit()
             .unwrap_or_else(|| self.experiment.describe())
     }
 
-    pub fn has_slow_check(&self) -> bool {
+    pub(crate) fn has_slow_check(&self) -> bool {
         self.usual_check > SLOW_CHECK
     }
 
@@ -127,7 +127,7 @@ impl Case<'_> {
     }
 
     /// A failure that has outlasted the [window](Self::window).
-    pub fn unfinished(&self, message: String) -> Breach {
+    pub(crate) fn unfinished(&self, message: String) -> Breach {
         let severity = match self.purpose {
             Purpose::Search => Severity::Damage,
             Purpose::Reproduce(severity) => severity,

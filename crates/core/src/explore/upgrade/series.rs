@@ -88,7 +88,7 @@ impl<'a> Planner<'a> {
         stage
     }
 
-    pub fn list_experiments(&self) -> Program {
+    pub(crate) fn list_experiments(&self) -> Program {
         let mut program = Program {
             plain_upgrade: self.plain_upgrade(),
             series: Vec::new(),

@@ -84,12 +84,12 @@ impl Stage {
     }
 
     /// The name under which its held stops are listed if they are not covered.
-    pub fn name_held_stops(&self) -> String {
+    pub(crate) fn name_held_stops(&self) -> String {
         format!("{} with an open request", self.name())
     }
 
     /// Its parts, or else itself.
-    pub fn list_experiments(&self) -> &[Self] {
+    pub(crate) fn list_experiments(&self) -> &[Self] {
         if self.parts.is_empty() {
             std::slice::from_ref(self)
         } else {
@@ -97,13 +97,13 @@ impl Stage {
         }
     }
 
-    pub fn is_by_command(&self) -> bool {
+    pub(crate) fn is_by_command(&self) -> bool {
         let mut steps = self.moves.iter();
         steps.any(|step| matches!(step, Step::Upgrade(own) if own.command.is_some()))
     }
 
     /// The candidates for a reproducer, the simplest first.
-    pub fn list_tests(&self) -> Vec<Self> {
+    pub(crate) fn list_tests(&self) -> Vec<Self> {
         if !self.substitutes.is_empty() {
             return self.substitutes.clone();
         }

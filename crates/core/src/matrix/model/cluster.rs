@@ -37,7 +37,7 @@ pub struct Cluster {
 
 impl Cluster {
     /// The step or block at `path`, whose numbers count from 1.
-    pub fn node_at(&self, path: &[usize]) -> Option<&StepNode> {
+    pub(crate) fn node_at(&self, path: &[usize]) -> Option<&StepNode> {
         let (first, rest) = path.split_first()?;
         rest.iter().try_fold(
             self.steps.get(first.checked_sub(1)?)?,
@@ -49,7 +49,7 @@ impl Cluster {
     }
 
     /// Calls `visitor` with the path of each block and step, in order.
-    pub fn visit_nodes(&self, visitor: &mut dyn FnMut(&[usize], &StepNode)) {
+    pub(crate) fn visit_nodes(&self, visitor: &mut dyn FnMut(&[usize], &StepNode)) {
         for (node, number) in self.steps.iter().zip(1..) {
             node.visit(&mut vec![number], visitor);
         }
@@ -127,7 +127,7 @@ impl Cluster {
     }
 
     /// The steps that verify the member of suite `suite`, in order.
-    pub fn verifies(&self, suite: &str) -> &[Arc<Step>] {
+    pub(crate) fn verifies(&self, suite: &str) -> &[Arc<Step>] {
         let steps = self.index().verifies.get(suite);
         steps.map_or(&[], Vec::as_slice)
     }
@@ -150,11 +150,11 @@ pub struct Matrix {
     /// What is odd but does not stop anything.
     pub warnings: Vec<Problem>,
     /// How long a driver may take to destroy a machine, where the configuration says.
-    pub destroy_limit: Option<TimeLimit>,
+    pub(crate) destroy_limit: Option<TimeLimit>,
     /// What is kept from run to run.
-    pub keeping: Keeping,
+    pub(crate) keeping: Keeping,
     /// `kitchen: {gate: true}`.
     pub gate: bool,
     /// What each cluster leaves out, by its name.
-    pub omissions: HashMap<String, Vec<Omission>>,
+    pub(crate) omissions: HashMap<String, Vec<Omission>>,
 }

@@ -54,14 +54,14 @@ pub struct Instance {
     /// What kind of system the platform is.
     pub platform_type: Platform,
     /// Roles of the suite: its own `roles`, and those in its run list.
-    pub roles: Vec<String>,
+    pub(crate) roles: Vec<String>,
     pub service: Arc<Service>,
     pub driver: PluginUse,
     pub transport: PluginUse,
     pub provisioner: PluginUse,
     pub verifier: PluginUse,
     /// Lifecycle hooks (`pre_create: […]`), merged as in Test Kitchen.
-    pub lifecycle: Arc<Section>,
+    pub(crate) lifecycle: Arc<Section>,
     /// Name of the cluster that it is a member of.
     pub cluster: Option<String>,
     /// Where the name of its suite is written.
@@ -70,7 +70,7 @@ pub struct Instance {
 
 impl Instance {
     /// The system of the machine. WinRM reaches only Windows, whatever the platform is called.
-    pub fn system(&self) -> banquet_sdk::Platform {
+    pub(crate) fn system(&self) -> banquet_sdk::Platform {
         if self.transport.name == "winrm" {
             banquet_sdk::Platform::windows()
         } else {
@@ -85,7 +85,7 @@ impl Instance {
 
     /// The transport's name as Test Kitchen lists it: where the configuration names none and the
     /// driver is one of Test Kitchen's world, its default and not the transport that is used here.
-    pub fn listed_transport(&self) -> &str {
+    pub(crate) fn listed_transport(&self) -> &str {
         let ours = matches!(self.driver.name.as_str(), "exec" | "sandbox");
         if self.transport.named || ours {
             &self.transport.name
@@ -105,7 +105,7 @@ impl Instance {
     }
 
     /// Whether its commands run on the workstation, which is never changed unasked.
-    pub fn is_workstation(&self, driver: &dyn Driver) -> bool {
+    pub(crate) fn is_workstation(&self, driver: &dyn Driver) -> bool {
         driver.capabilities().workstation
             || matches!(self.transport.name.as_str(), "exec" | "localhost")
     }
@@ -117,7 +117,7 @@ impl Instance {
 
     /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every
     /// command succeeds.
-    pub fn has_no_machine(&self) -> bool {
+    pub(crate) fn has_no_machine(&self) -> bool {
         !self.driver.named && !self.transport.named
     }
 

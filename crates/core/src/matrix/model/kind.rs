@@ -33,7 +33,7 @@ impl Kind {
 
     /// The plugin that Test Kitchen takes on `platform` where the configuration names none
     /// (config.rb, `kitchen_config`).
-    pub fn default_name(self, platform: &str) -> &'static str {
+    pub(crate) fn default_name(self, platform: &str) -> &'static str {
         match self {
             Self::Driver => "dummy",
             Self::Provisioner => "shell",

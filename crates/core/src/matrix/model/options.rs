@@ -70,7 +70,7 @@ pub struct StepOptions {
 
 impl StepOptions {
     /// The `name` as the file has it. The steps of a group add their suite to it.
-    pub fn written_name(&self) -> Option<&String> {
+    pub(crate) fn written_name(&self) -> Option<&String> {
         match &self.group {
             Some(group) => group.name.as_ref(),
             None => self.name.as_ref(),

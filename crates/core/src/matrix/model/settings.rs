@@ -188,7 +188,7 @@ impl Settings {
 
     /// Keys that were last written beside the name of another plugin. They count, as in Test
     /// Kitchen, but nobody expects this plugin to know them.
-    pub fn foreign(&self) -> &HashSet<String> {
+    pub(crate) fn foreign(&self) -> &HashSet<String> {
         &self.as_written().merged().foreign
     }
 

@@ -72,7 +72,7 @@ impl StepNode {
     }
 
     /// Its options, and those of all blocks and steps in it.
-    pub fn all_options(&self) -> Vec<&StepOptions> {
+    pub(crate) fn all_options(&self) -> Vec<&StepOptions> {
         match self {
             Self::Step(step) => vec![&step.options],
             Self::Block(block) => std::iter::once(&block.options)
@@ -101,7 +101,7 @@ pub struct Block {
     pub form: &'static Form,
     pub(crate) behavior: Arc<dyn ExecuteBlock>,
     /// Their places count from 1 in the paths of steps.
-    pub children: Vec<StepNode>,
+    pub(crate) children: Vec<StepNode>,
     /// `name`, `timeout`, `retries`, … of the block itself.
     pub options: StepOptions,
     /// What a command leaves out of it; none where all of it is run.
@@ -250,7 +250,7 @@ impl Step {
     }
 
     /// Whether it breaks something, or mends it.
-    pub fn is_fault(&self) -> bool {
+    pub(crate) fn is_fault(&self) -> bool {
         self.form().effect == Effect::Breaks
     }
 
@@ -260,7 +260,7 @@ impl Step {
     }
 
     /// Whether the run decides which of its suites take part.
-    pub fn chooses_members(&self) -> bool {
+    pub(crate) fn chooses_members(&self) -> bool {
         let group = self.options.group.as_ref();
         !self.choices.is_empty() || group.is_some_and(|group| !group.choices.is_empty())
     }

@@ -38,12 +38,12 @@ pub(in crate::matrix) struct Multisuite<'a> {
 }
 
 impl Multisuite<'_> {
-    pub fn takes_members_from_steps(&self) -> bool {
+    pub(crate) fn takes_members_from_steps(&self) -> bool {
         self.parent.is_none() && self.listed.is_empty()
     }
 
     /// The suites, patterns and roles of its own steps, on `platform` or on any.
-    pub fn names_in_steps(&self, platform: Option<&str>) -> Vec<(&str, Span)> {
+    pub(crate) fn names_in_steps(&self, platform: Option<&str>) -> Vec<(&str, Span)> {
         let mut names = Vec::new();
         for step in &self.steps {
             step.suites(platform, &mut names);
@@ -52,7 +52,7 @@ impl Multisuite<'_> {
     }
 
     /// Keeps patterns and roles from adding the suites for which `is_excluded` holds.
-    pub fn exclude_recruits(&mut self, is_excluded: &impl Fn(&str) -> bool) {
+    pub(crate) fn exclude_recruits(&mut self, is_excluded: &impl Fn(&str) -> bool) {
         for step in &mut self.steps {
             step.exclude_recruits(is_excluded);
         }

@@ -43,7 +43,7 @@ impl Instance {
     /// The instance as `step` sees it: the step's settings are put over those of the plugins that
     /// its action uses. A step that names another plugin brings all of its settings itself.
     #[must_use]
-    pub fn for_step(&self, step: &Step) -> Self {
+    pub(crate) fn for_step(&self, step: &Step) -> Self {
         let mut instance = self.clone();
         for (at, kind) in step.form().plugins.iter().enumerate() {
             let over = overrides_of(*kind, at == 0, &step.overrides);
@@ -223,7 +223,6 @@ impl Keyed<'_> {
             .map(|key| key.name)
             .chain(self.further.iter().copied());
         own.chain(OPTIONS)
-            .chain(crate::matrix::steps::VERDICT_OPTIONS)
     }
 
     /// A key beside `step:` that is no option.

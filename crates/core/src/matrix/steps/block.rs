@@ -37,7 +37,7 @@ impl Reader<'_> {
     }
 
     /// The step or the steps below `key`.
-    pub fn steps_at(&mut self, key: &str, map: &Map, node: &Node) -> Option<Vec<Parsed>> {
+    pub(crate) fn steps_at(&mut self, key: &str, map: &Map, node: &Node) -> Option<Vec<Parsed>> {
         let value = &map.get(key)?.node;
         if value.as_map().is_some() || value.as_str().is_some() {
             return self.node(value).map(|step| vec![step]);

@@ -22,7 +22,7 @@ pub struct Cast<'a> {
     /// Problems of steps with several members.
     pub problems: Vec<Problem>,
     /// Whether steps create or destroy members. Then a pattern means those that exist at its step.
-    pub changes_members: bool,
+    pub(crate) changes_members: bool,
 }
 
 impl<'a> Cast<'a> {
@@ -44,7 +44,7 @@ impl<'a> Cast<'a> {
     }
 
     /// All problems that resolving the steps has found.
-    pub fn into_problems(mut self, sources: &Sources) -> Vec<Problem> {
+    pub(crate) fn into_problems(mut self, sources: &Sources) -> Vec<Problem> {
         let platform = self.platform;
         let names: Vec<&str> = self.members.iter().map(|it| it.suite.as_str()).collect();
         let help = match names.as_slice() {
@@ -99,7 +99,7 @@ impl Cast<'_> {
         into_block(&steps, shared, is_batch)
     }
 
-    pub fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
+    pub(crate) fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
         let mut seen = HashSet::new();
         let suites = names.iter().flat_map(|name| self.meant(name, span));
         suites.filter(|suite| seen.insert(suite.clone())).collect()

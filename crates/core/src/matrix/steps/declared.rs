@@ -40,7 +40,10 @@ fn entries<T>(
 
 impl Reader<'_> {
     /// The user's faults by their names.
-    pub fn own_faults(config: &Config, problems: &mut Problems) -> BTreeMap<String, Arc<OwnFault>> {
+    pub(crate) fn own_faults(
+        config: &Config,
+        problems: &mut Problems,
+    ) -> BTreeMap<String, Arc<OwnFault>> {
         let written = config.tree.get("faults").and_then(|it| it.node.as_map());
         for (name, entry) in written.into_iter().flatten() {
             if Form::is_reserved(name) || name.contains(char::is_whitespace) {
@@ -77,7 +80,7 @@ impl Reader<'_> {
     }
 
     /// Learns the `roles` of `multisuite`.
-    pub fn read_roles(&mut self, multisuite: &Map) {
+    pub(crate) fn read_roles(&mut self, multisuite: &Map) {
         let written = multisuite
             .get("roles")
             .map(|it| &it.node)

@@ -64,7 +64,7 @@ impl Reader<'_> {
     }
 
     /// Splits `members` into names, and reports those that cannot mean a member.
-    pub fn member_names(
+    pub(crate) fn member_names(
         &mut self,
         word: &str,
         members: &str,

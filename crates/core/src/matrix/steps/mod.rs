@@ -31,8 +31,8 @@ use crate::matrix::values::fields::Incomplete;
 use form::Form;
 
 pub use cast::Cast;
+pub use options::OPTIONS;
 pub(crate) use options::{OPTION_KEYS, STEP_KEY};
-pub use options::{OPTIONS, VERDICT_OPTIONS};
 pub use parsed::Parsed;
 pub use service::service;
 
@@ -168,7 +168,7 @@ impl Reader<'_> {
 
     /// Reports `includes` and `excludes` that name no platform: what has them would be left out,
     /// or done where it should not be. Gives whether there were any.
-    pub fn strangers(&mut self, node: &Node) -> bool {
+    pub(crate) fn strangers(&mut self, node: &Node) -> bool {
         if let Some(advice) = find_overruled_exclusion(node, self.platforms, self.sources) {
             self.problems.push(advice);
         }

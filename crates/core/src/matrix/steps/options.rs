@@ -56,10 +56,7 @@ pub(crate) const OPTION_KEYS: &[Key] = keys! {
 };
 
 /// Options of every step and block.
-pub const OPTIONS: [&str; 13] = key_names(OPTION_KEYS);
-
-/// Further options. They are apart because the length of [`OPTIONS`] is a part of its public type.
-pub const VERDICT_OPTIONS: [&str; 2] = key_names(OPTION_KEYS.split_at(OPTIONS.len()).1);
+pub const OPTIONS: [&str; OPTION_KEYS.len()] = key_names(OPTION_KEYS);
 
 /// Takes the options out of `fields`.
 pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomplete> {

@@ -64,7 +64,7 @@ impl Content {
 
 impl Parsed {
     /// A block that is not written in the file, for all platforms.
-    pub fn named_block(name: String, origin: Option<Origin>, content: Content) -> Self {
+    pub(crate) fn named_block(name: String, origin: Option<Origin>, content: Content) -> Self {
         let options = Box::new(StepOptions {
             name: Some(name),
             ..StepOptions::default()
@@ -80,7 +80,7 @@ impl Parsed {
     }
 
     /// The part of `list` that the cluster of `cast` runs.
-    pub fn resolve_all(list: &[Self], cast: &mut Cast<'_>) -> Vec<StepNode> {
+    pub(crate) fn resolve_all(list: &[Self], cast: &mut Cast<'_>) -> Vec<StepNode> {
         list.iter().filter_map(|it| it.on(cast)).collect()
     }
 
@@ -116,7 +116,7 @@ impl Parsed {
     }
 
     /// Each pattern or role that matches one of `outsiders`, with that suite and its own place.
-    pub fn matching_outsiders(
+    pub(crate) fn matching_outsiders(
         &self,
         cluster: &Cluster,
         outsiders: &[&Instance],
@@ -156,12 +156,12 @@ impl Parsed {
     }
 
     /// The names as the file has them, without the suites that patterns and roles add.
-    pub fn written_names<'a>(&'a self, into: &mut Vec<(&'a str, Span)>) {
+    pub(crate) fn written_names<'a>(&'a self, into: &mut Vec<(&'a str, Span)>) {
         self.collect_names(None, false, into);
     }
 
     /// Keeps patterns and roles from adding the suites for which `is_taken` holds.
-    pub fn exclude_recruits(&mut self, is_taken: &impl Fn(&str) -> bool) {
+    pub(crate) fn exclude_recruits(&mut self, is_taken: &impl Fn(&str) -> bool) {
         match &mut self.body {
             Body::Step(..) => {}
             Body::Group(group) => group.recruits.retain(|(suite, _)| !is_taken(suite)),

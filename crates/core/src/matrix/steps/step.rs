@@ -291,7 +291,7 @@ impl Reader<'_> {
     }
 
     /// For who names another suite.
-    pub fn known_suites(&self) -> String {
+    pub(crate) fn known_suites(&self) -> String {
         match self.suites.names.as_slice() {
             [] => "there are no suites: add `suites:`".into(),
             suites if suites.len() > MAX_LISTED_SUITES => format!(

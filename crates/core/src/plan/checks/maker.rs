@@ -50,7 +50,7 @@ impl Maker {
     }
 
     /// Whether these settings are looked at for the first time.
-    pub fn is_first_look(&mut self, kind: Kind, section: &Arc<Section>) -> bool {
+    pub(crate) fn is_first_look(&mut self, kind: Kind, section: &Arc<Section>) -> bool {
         let key = (kind, Arc::as_ptr(section) as usize);
         self.seen.insert(key, section.clone()).is_none()
     }
@@ -61,7 +61,7 @@ impl Maker {
     }
 
     /// Whether a hook or a `run` step has run on the workstation by now.
-    pub fn has_run_local_command(&self) -> bool {
+    pub(crate) fn has_run_local_command(&self) -> bool {
         self.may_have
     }
 
@@ -81,7 +81,7 @@ impl Maker {
     }
 
     /// `step` has run, or runs beside the following steps.
-    pub fn beside(&mut self, step: &Step) {
+    pub(crate) fn beside(&mut self, step: &Step) {
         self.may_have |=
             Local::of_step(step).is_some_and(|local| local.missing(&self.root).is_none());
     }

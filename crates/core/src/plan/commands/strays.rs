@@ -139,7 +139,7 @@ impl Strays {
     }
 
     /// Those that were made as members of `cluster`, which the configuration has.
-    pub fn members_of(&self, cluster: &str) -> impl Iterator<Item = &Arc<Instance>> {
+    pub(crate) fn members_of(&self, cluster: &str) -> impl Iterator<Item = &Arc<Instance>> {
         let of = move |it: &&Arc<Instance>| it.cluster.as_deref() == Some(cluster);
         self.instances.iter().filter(of)
     }

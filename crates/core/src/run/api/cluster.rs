@@ -18,18 +18,18 @@ use crate::run::services::health::is_service;
 pub(crate) struct ClusterService<'a>(pub(super) StepContext<'a>);
 
 impl<'a> ClusterService<'a> {
-    pub fn machine_named(self, instance: &str) -> Option<Machine<'a>> {
+    pub(crate) fn machine_named(self, instance: &str) -> Option<Machine<'a>> {
         let StepContext { job, scope, .. } = self.0;
         Some(Machine::new(job, job.members.named(instance)?, scope))
     }
 
     /// The members of each group of the step. This resolves choices such as `any:web*`.
-    pub async fn choose_groups(self) -> Result<Vec<Vec<&'a Member>>, Failure> {
+    pub(crate) async fn choose_groups(self) -> Result<Vec<Vec<&'a Member>>, Failure> {
         choose_groups(self.0.job, self.0.step, self.0.scope).await
     }
 
     /// Waits until `count` of `suites` are switched on and `ready`.
-    pub async fn wait_until_in_service(
+    pub(crate) async fn wait_until_in_service(
         self,
         suites: &[String],
         count: usize,
@@ -38,7 +38,7 @@ impl<'a> ClusterService<'a> {
     }
 
     /// Runs `work`, which creates the step's member, and then introduces it to the others.
-    pub async fn add_member(
+    pub(crate) async fn add_member(
         self,
         work: impl Future<Output = Result<(), Failure>>,
     ) -> Result<(), Failure> {
@@ -59,7 +59,7 @@ impl<'a> ClusterService<'a> {
     }
 
     /// Runs `work`, which destroys the step's member, and then makes the others forget it.
-    pub async fn remove_member(
+    pub(crate) async fn remove_member(
         self,
         work: impl Future<Output = Result<(), Failure>>,
     ) -> Result<(), Failure> {
@@ -80,30 +80,33 @@ impl<'a> ClusterService<'a> {
     }
 
     /// Call it after a step that may have replaced any machine: all get their rules and peers again.
-    pub async fn introduce_members_again(self) -> Result<(), Failure> {
+    pub(crate) async fn introduce_members_again(self) -> Result<(), Failure> {
         let StepContext { job, step, scope } = self.0;
         let _settled = wait_for(job.membership.write(), step, scope).await?;
         late_gossip(job, scope).await?;
         relink_all(job, scope).await
     }
 
-    pub async fn save_snapshot(self, name: &str) -> Result<(), Failure> {
+    pub(crate) async fn save_snapshot(self, name: &str) -> Result<(), Failure> {
         snapshot::save(self.0.job, name, self.0.scope)
             .await
             .map(drop)
     }
 
-    pub async fn restore_snapshot(self, name: &str) -> Result<(), Failure> {
+    pub(crate) async fn restore_snapshot(self, name: &str) -> Result<(), Failure> {
         snapshot::restore_step(self.0.job, name, self.0.scope).await
     }
 
     /// Fails if the infrastructure of the step was interrupted.
-    pub async fn check_infrastructure(self) -> Result<(), Failure> {
+    pub(crate) async fn check_infrastructure(self) -> Result<(), Failure> {
         check_infrastructure(self.0.job, self.0.member()).await
     }
 
     /// Replaces a failure by the interruption of the infrastructure, if there was one.
-    pub async fn blame_infrastructure(self, result: Result<(), Failure>) -> Result<(), Failure> {
+    pub(crate) async fn blame_infrastructure(
+        self,
+        result: Result<(), Failure>,
+    ) -> Result<(), Failure> {
         blame_infrastructure(self.0.job, self.0.member(), result).await
     }
 }

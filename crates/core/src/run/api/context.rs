@@ -18,7 +18,7 @@ use crate::verdict::rules::Viewpoint;
 
 impl<'a> StepContext<'a> {
     /// The same step with other limits.
-    pub fn within(self, scope: &'a Scope) -> Self {
+    pub(crate) fn within(self, scope: &'a Scope) -> Self {
         Self { scope, ..self }
     }
 
@@ -41,7 +41,7 @@ impl<'a> StepContext<'a> {
     }
 
     /// Whether the step is a command in the `start` of its suite.
-    pub fn is_start_command(self) -> bool {
+    pub(crate) fn is_start_command(self) -> bool {
         self.member().is_some_and(|member| {
             let commands = &member.instance.service.start;
             commands.iter().any(|step| std::ptr::eq(step, self.step))
@@ -49,14 +49,14 @@ impl<'a> StepContext<'a> {
     }
 
     /// Replaces the expressions in `text`.
-    pub fn expand(self, text: &str) -> Result<String, Failure> {
+    pub(crate) fn expand(self, text: &str) -> Result<String, Failure> {
         self.expressions()
             .with_ports(self.scope)
             .text(text, self.step.origin.as_ref())
     }
 
     /// Replaces the expressions in a command line for a shell.
-    pub fn expand_command(self, line: &str) -> Result<String, Failure> {
+    pub(crate) fn expand_command(self, line: &str) -> Result<String, Failure> {
         self.expressions()
             .with_ports(self.scope)
             .command(line, self.step.origin.as_ref())
@@ -68,14 +68,14 @@ impl<'a> StepContext<'a> {
     }
 
     /// The viewpoint of a check that runs on the step's member, and whose target is unknown.
-    pub fn own_viewpoint(self) -> Viewpoint {
+    pub(crate) fn own_viewpoint(self) -> Viewpoint {
         Viewpoint {
             observer: self.member().map(|it| it.instance.name.clone()),
             ..Viewpoint::default()
         }
     }
 
-    pub fn dialer(self) -> Dialer<'a> {
+    pub(crate) fn dialer(self) -> Dialer<'a> {
         self.job.dialer()
     }
 

@@ -26,7 +26,7 @@ pub(crate) struct CrashService<'a> {
 
 impl FaultTarget<'_> {
     /// `None` if the member has no main process, or is off or paused.
-    pub async fn main_process(&self) -> Option<CrashService<'_>> {
+    pub(crate) async fn main_process(&self) -> Option<CrashService<'_>> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -39,7 +39,7 @@ impl FaultTarget<'_> {
 
     /// Sends SIGSTOP to process 1, which ignores it from inside. Returns false if the driver cannot, or if
     /// the member's first process has another name, as when it shares the processes of another container.
-    pub async fn pause_first_process(&self, name: &str) -> Result<bool, Failure> {
+    pub(crate) async fn pause_first_process(&self, name: &str) -> Result<bool, Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;

@@ -31,7 +31,7 @@ impl<'a> EvidenceService<'a> {
         self.job.record(&self.scope.step, observed);
     }
 
-    pub fn add_fact(self, fact: Fact) {
+    pub(crate) fn add_fact(self, fact: Fact) {
         self.job.recorder.add_fact(&self.scope.step, fact);
     }
 
@@ -41,24 +41,24 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// For a step that counts its own test cases: at least one has run.
-    pub fn mark_tested(self) {
+    pub(crate) fn mark_tested(self) {
         self.job.tested();
     }
 
     /// Adds to `met` the indices of the faults that were in force during one of `samples`.
-    pub fn find_overlapping_faults(self, samples: &[Sample], met: &mut BTreeSet<usize>) {
+    pub(crate) fn find_overlapping_faults(self, samples: &[Sample], met: &mut BTreeSet<usize>) {
         self.job.recorder.find_overlapping_faults(samples, met);
     }
 
     /// The moment from which reports count their times.
-    pub fn run_start(self) -> u64 {
+    pub(crate) fn run_start(self) -> u64 {
         self.clock()
             .now()
             .saturating_sub(micros(self.job.run.started.elapsed()))
     }
 
     /// Only the experiments of a search have one.
-    pub fn search_cache(self) -> Option<&'a SearchCache> {
+    pub(crate) fn search_cache(self) -> Option<&'a SearchCache> {
         self.job.run.control.search_cache.as_ref()
     }
 
@@ -67,21 +67,21 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// The time that stalls have taken from the step's limit, if that is over; otherwise 0.
-    pub fn time_lost_to_stalls(self) -> u64 {
+    pub(crate) fn time_lost_to_stalls(self) -> u64 {
         let limit = find_expired_limit(self.scope, self.clock().now());
         limit.map_or(0, |it| {
             stalls::stalled_time(&self.stalls().since(it.began), it)
         })
     }
 
-    pub fn was_fault_in_force(self, periods: &[Period]) -> bool {
+    pub(crate) fn was_fault_in_force(self, periods: &[Period]) -> bool {
         self.job
             .recorder
             .read(|evidence| stalls::hit_a_fault(periods, evidence))
     }
 
     /// What else has happened since a heartbeat or workload `began`.
-    pub fn circumstances(self, began: u64) -> Circumstances {
+    pub(crate) fn circumstances(self, began: u64) -> Circumstances {
         let healed = self.job.recorder.read(|evidence| {
             let faults = evidence
                 .faults
@@ -97,7 +97,7 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// The steps that have disturbed the cluster, without the faults that were over when an observer `began`.
-    pub fn disturbances(self, began: u64) -> Vec<Begun> {
+    pub(crate) fn disturbances(self, began: u64) -> Vec<Begun> {
         let mut steps = self.job.ledger.begun();
         self.job.recorder.read(|evidence| {
             steps.retain(|step| {
@@ -116,7 +116,7 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// Whether this run has set a fault on `instance`, other than one of the network.
-    pub fn has_disturbed(self, instance: &str) -> bool {
+    pub(crate) fn has_disturbed(self, instance: &str) -> bool {
         self.job.recorder.read(|evidence| {
             evidence
                 .faults
@@ -126,7 +126,11 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// The observations of all steps since `moment` for which `select` has a value.
-    pub fn select_since<T>(self, moment: u64, select: impl Fn(&Observed) -> Option<T>) -> Vec<T> {
+    pub(crate) fn select_since<T>(
+        self,
+        moment: u64,
+        select: impl Fn(&Observed) -> Option<T>,
+    ) -> Vec<T> {
         self.job.recorder.read(|evidence| {
             let recent = evidence.entries.iter().filter(|entry| entry.at >= moment);
             recent.filter_map(|it| select(&it.observed)).collect()
@@ -134,17 +138,17 @@ impl<'a> EvidenceService<'a> {
     }
 
     /// The names of the faults that were in force at `moment`.
-    pub fn faults_at(self, moment: u64) -> Vec<String> {
+    pub(crate) fn faults_at(self, moment: u64) -> Vec<String> {
         self.job.ledger.at(moment)
     }
 
-    pub fn has_full_volume(self) -> bool {
+    pub(crate) fn has_full_volume(self) -> bool {
         let faults = self.job.ledger.broken();
         faults.iter().any(|entry| entry.fault.fills_volumes())
     }
 
     /// The time and the text of the last step by which a store could have lost data.
-    pub fn last_change(self) -> Option<(u64, String)> {
+    pub(crate) fn last_change(self) -> Option<(u64, String)> {
         let last_fault = self.job.ledger.begun().pop().map(|it| (it.at, it.what));
         last_fault.max(self.job.recorder.last_change())
     }

@@ -52,17 +52,20 @@ impl FaultService<'_> {
     }
 
     /// Whether the step comes from `kitchen step`, and not from the file.
-    pub fn is_requested(self) -> bool {
+    pub(crate) fn is_requested(self) -> bool {
         self.0.job.task.is_single_step || RequestedFaults::current().is_some()
     }
 
     /// Whether a signal has caused the fault, although it may be stored as one of power.
-    pub fn is_crash(self, fault: &LedgerEntry) -> bool {
+    pub(crate) fn is_crash(self, fault: &LedgerEntry) -> bool {
         self.0.job.services.is_crash(fault.id)
     }
 
     /// Undoes the selected faults. A running test can undo only those that it has requested.
-    pub async fn undo(self, is_selected: impl Fn(&LedgerEntry) -> bool) -> Result<(), Failure> {
+    pub(crate) async fn undo(
+        self,
+        is_selected: impl Fn(&LedgerEntry) -> bool,
+    ) -> Result<(), Failure> {
         let StepContext { job, step, scope } = self.0;
         let requested = RequestedFaults::current().map(|faults| faults.ids());
         let selected = job.ledger.broken().into_iter().filter(is_selected);

@@ -25,7 +25,7 @@ use crate::run::services::update::update_service;
 pub(crate) struct Lifecycle<'a>(&'a Machine<'a>);
 
 impl Machine<'_> {
-    pub fn lifecycle(&self) -> Lifecycle<'_> {
+    pub(crate) fn lifecycle(&self) -> Lifecycle<'_> {
         Lifecycle(self)
     }
 }

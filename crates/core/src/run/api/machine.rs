@@ -22,7 +22,7 @@ use crate::run::observers::log_marking::mark_before_restart;
 
 impl<'a> Machine<'a> {
     /// The same member with other limits.
-    pub fn within(&self, scope: &'a Scope) -> Self {
+    pub(crate) fn within(&self, scope: &'a Scope) -> Self {
         Self {
             scope,
             ..self.clone()
@@ -64,21 +64,25 @@ impl<'a> Machine<'a> {
         Ok(self.registry().driver(&self.instance().driver.name)?)
     }
 
-    pub fn is_workstation(&self) -> bool {
+    pub(crate) fn is_workstation(&self) -> bool {
         self.job.is_workstation(self.instance())
     }
 
     /// The fault that has switched it off or paused it.
-    pub fn silenced_by(&self) -> Option<LedgerEntry> {
+    pub(crate) fn silenced_by(&self) -> Option<LedgerEntry> {
         self.job.ledger.silenced(&self.instance().name)
     }
 
     /// The expressions in which it is both `instance` and `member`.
-    pub fn expressions(&self) -> Expressions {
+    pub(crate) fn expressions(&self) -> Expressions {
         self.job.expressions(Some(self.instance()), true)
     }
 
-    pub async fn plugin_context(&self, kind: Kind, state: &State) -> Result<Context, Failure> {
+    pub(crate) async fn plugin_context(
+        &self,
+        kind: Kind,
+        state: &State,
+    ) -> Result<Context, Failure> {
         context(self.job, &self.work, kind, state, self.scope).await
     }
 
@@ -92,7 +96,7 @@ impl<'a> Machine<'a> {
     }
 
     /// For an action whose `state` is newer than the stored one.
-    pub async fn connect_with(&self, state: &State) -> Result<Arc<dyn Connection>, Failure> {
+    pub(crate) async fn connect_with(&self, state: &State) -> Result<Arc<dyn Connection>, Failure> {
         connect(self.job, self.member, &self.work, state, self.scope).await
     }
 
@@ -102,18 +106,18 @@ impl<'a> Machine<'a> {
     }
 
     /// Call it before the member or its service goes down, so that later waits ignore old log lines.
-    pub async fn mark_logs(&self) {
+    pub(crate) async fn mark_logs(&self) {
         mark_before_restart(self.job, self.member, self.scope).await;
     }
 
     /// A command that prints the part of `file` after its mark, if it has one.
-    pub fn read_log_since_mark(&self, file: &str) -> Option<Exec> {
+    pub(crate) fn read_log_since_mark(&self, file: &str) -> Option<Exec> {
         self.job
             .log_marks
             .read_new_part(&self.instance().name, file)
     }
 
-    pub fn has_main_process(&self) -> bool {
+    pub(crate) fn has_main_process(&self) -> bool {
         let driver = self.job.builtin_driver(self.instance());
         let main = driver.and_then(|it| it.main_process());
         main.is_some_and(|it| it.has_main_process(&quiet_context(self.job, self.member)))

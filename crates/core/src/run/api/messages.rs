@@ -11,7 +11,7 @@ use crate::run::engine::context::quiet_context;
 
 impl Machine<'_> {
     /// `None` if the member is off, shares the network of another, or has a driver without taps.
-    pub async fn open_tap(&self) -> Result<Option<Tap>, Failure> {
+    pub(crate) async fn open_tap(&self) -> Result<Option<Tap>, Failure> {
         let driver = self.driver()?;
         let cx = quiet_context(self.job, self.member);
         match driver
@@ -25,7 +25,7 @@ impl Machine<'_> {
     }
 
     /// The addresses that it has now. Empty if it is off, or is just restarting.
-    pub async fn list_addresses(&self) -> Vec<IpAddr> {
+    pub(crate) async fn list_addresses(&self) -> Vec<IpAddr> {
         let state = self.member.state();
         let driver = self.driver().ok();
         let Some(driver) = driver.filter(|driver| driver.network().takes_peer_rules()) else {

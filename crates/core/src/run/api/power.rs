@@ -21,7 +21,7 @@ pub(crate) struct ShutdownOptions {
 }
 
 impl FaultTarget<'_> {
-    pub async fn kill_silently(&self) -> Result<(), Failure> {
+    pub(crate) async fn kill_silently(&self) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -50,7 +50,11 @@ impl FaultTarget<'_> {
         self.start(START, new_address).await
     }
 
-    pub async fn reboot(&self, options: ShutdownOptions, new_address: bool) -> Result<(), Failure> {
+    pub(crate) async fn reboot(
+        &self,
+        options: ShutdownOptions,
+        new_address: bool,
+    ) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -68,7 +72,7 @@ impl FaultTarget<'_> {
     }
 
     /// The new machine is converged when its faults of power are struck off.
-    pub async fn recreate(
+    pub(crate) async fn recreate(
         &self,
         options: ShutdownOptions,
         converges: bool,

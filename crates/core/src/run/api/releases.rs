@@ -13,7 +13,7 @@ use crate::run::releases::upgrade::Move;
 
 impl<'a> ClusterService<'a> {
     /// Finds what the members of the step lack of the release with these `words`. It changes none of them.
-    pub async fn plan_move(
+    pub(crate) async fn plan_move(
         self,
         words: &[String],
         takes_dependencies: bool,
@@ -26,7 +26,11 @@ impl<'a> ClusterService<'a> {
 impl WorkstationService<'_> {
     /// The directory and the variables for `command` of a release. If the release lacks a file that it names, the
     /// directory is the working tree.
-    pub async fn locate_command(self, words: &[String], command: &str) -> Result<Release, Failure> {
+    pub(crate) async fn locate_command(
+        self,
+        words: &[String],
+        command: &str,
+    ) -> Result<Release, Failure> {
         let job = self.0.job;
         let root = &self.project().root;
         if words.is_empty() {

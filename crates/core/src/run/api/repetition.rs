@@ -13,16 +13,19 @@ use crate::run::observers::expected_failure::Captured;
 use crate::verdict::rules::FailureOutput;
 
 impl<'a> StepContext<'a> {
-    pub fn planned_cluster(self) -> Option<&'a Cluster> {
+    pub(crate) fn planned_cluster(self) -> Option<&'a Cluster> {
         self.job.task.cluster.as_deref()
     }
 
-    pub fn for_step(self, step: &'a Arc<Step>) -> Self {
+    pub(crate) fn for_step(self, step: &'a Arc<Step>) -> Self {
         Self { step, ..self }
     }
 
     /// Runs one attempt of `check` without events. A failure comes with the end of its output.
-    pub async fn run_unreported(self, check: &Arc<Step>) -> Result<(), (Failure, FailureOutput)> {
+    pub(crate) async fn run_unreported(
+        self,
+        check: &Arc<Step>,
+    ) -> Result<(), (Failure, FailureOutput)> {
         let captured = Captured::default();
         let scope = Scope {
             captured: Some(captured.clone()),
@@ -37,7 +40,7 @@ impl<'a> StepContext<'a> {
     }
 
     /// Fails if a service has exited, which fails every later step too.
-    pub fn check_exits(self) -> Result<(), Failure> {
+    pub(crate) fn check_exits(self) -> Result<(), Failure> {
         self.job.services.check_exits()
     }
 }

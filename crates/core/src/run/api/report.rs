@@ -23,7 +23,7 @@ pub(crate) struct ReportService<'a> {
 
 impl<'a> ReportService<'a> {
     /// Reports in the name of the whole cluster or instance.
-    pub fn for_subject(self) -> Self {
+    pub(crate) fn for_subject(self) -> Self {
         Self {
             member: None,
             ..self
@@ -48,13 +48,13 @@ impl<'a> ReportService<'a> {
     }
 
     /// Fails if the `output` of a check, which was not printed, shows that a shell has misread a script.
-    pub fn check_scripts_in(self, output: &str) -> Result<(), Failure> {
+    pub(crate) fn check_scripts_in(self, output: &str) -> Result<(), Failure> {
         let script = output.lines().find_map(misread_script::find_script);
         script.map(misread_script::failure).map_or(Ok(()), Err)
     }
 
     /// For a problem that outlasts the step.
-    pub async fn warn_of_subject(self, message: &str) {
+    pub(crate) async fn warn_of_subject(self, message: &str) {
         self.job.warn(message).await;
     }
 
@@ -67,7 +67,7 @@ impl<'a> ReportService<'a> {
     }
 
     /// A path for a text file among the files of the run. Each round of the step gets its own.
-    pub fn new_file(self, name: &str) -> Result<PathBuf, Failure> {
+    pub(crate) fn new_file(self, name: &str) -> Result<PathBuf, Failure> {
         let directory = collect::directory(self.job, self.job.task.subject.name())?;
         let step = crate::verdict::text::path(&self.scope.step);
         let mut paths =
@@ -77,12 +77,12 @@ impl<'a> ReportService<'a> {
             .unwrap_or_default())
     }
 
-    pub async fn link_file(self, path: &Path) {
+    pub(crate) async fn link_file(self, path: &Path) {
         collect::report(self.job, &self.place(), path).await;
     }
 
     /// The run's way to ask a person, and the number of a new question.
-    pub fn next_approval(self) -> Option<(&'a dyn Approver, u32)> {
+    pub(crate) fn next_approval(self) -> Option<(&'a dyn Approver, u32)> {
         let run = self.job.run;
         Some((
             run.control.approver.as_deref()?,

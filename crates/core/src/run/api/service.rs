@@ -14,7 +14,7 @@ use crate::run::services::policies::track_kept_policy;
 
 impl<'a> Machine<'a> {
     /// If it is a service: its driver, and a context for that which prints nothing.
-    pub fn as_service(&self) -> Option<(&'a dyn Services, Context)> {
+    pub(crate) fn as_service(&self) -> Option<(&'a dyn Services, Context)> {
         Some((
             service_driver(self.job, self.member)?,
             quiet_context(self.job, self.member),
@@ -22,7 +22,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Fails if this or another service has exited.
-    pub async fn service_health(&self) -> Result<Health, Failure> {
+    pub(crate) async fn service_health(&self) -> Result<Health, Failure> {
         // A step that has started the service waits for its health next.
         Box::pin(track_kept_policy(self.job, self.member)).await;
         let health = observe_health(self.job, self.member).await?;
@@ -30,7 +30,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Ends the time in which its restart policy may start it again.
-    pub async fn service_is_healthy(&self) -> Result<(), Failure> {
+    pub(crate) async fn service_is_healthy(&self) -> Result<(), Failure> {
         Box::pin(restarts::end_when_healthy(
             self.job,
             self.member,
@@ -39,12 +39,12 @@ impl<'a> Machine<'a> {
         .await
     }
 
-    pub fn is_exit_awaited(&self) -> bool {
+    pub(crate) fn is_exit_awaited(&self) -> bool {
         self.job.services.is_exit_awaited(&self.instance().suite)
     }
 
     /// The exit code of a service that has ended. None if a step has ended it.
-    pub async fn own_exit_code(&self) -> Result<Option<i64>, Failure> {
+    pub(crate) async fn own_exit_code(&self) -> Result<Option<i64>, Failure> {
         let service = restarts::Restartable::find(self.job, self.member, self.scope).await;
         match service.filter(|_| !may_be_down(self.job, self.member)) {
             Some(it) => Ok(it
@@ -56,7 +56,7 @@ impl<'a> Machine<'a> {
     }
 
     /// The TCP ports that its definition names.
-    pub fn service_ports(&self) -> BTreeSet<u16> {
+    pub(crate) fn service_ports(&self) -> BTreeSet<u16> {
         let ports = self.job.ports.of_services.iter();
         ports
             .filter(|it| it.suite == self.instance().suite && !it.is_udp)
@@ -65,17 +65,17 @@ impl<'a> Machine<'a> {
     }
 
     /// None before the first call of [`Self::set_answering_ports`] in this run.
-    pub fn answering_ports(&self) -> Option<BTreeSet<u16>> {
+    pub(crate) fn answering_ports(&self) -> Option<BTreeSet<u16>> {
         locked(&self.job.services.answering_ports)
             .get(&self.instance().suite)
             .cloned()
     }
 
-    pub fn set_answering_ports(&self, ports: BTreeSet<u16>) {
+    pub(crate) fn set_answering_ports(&self, ports: BTreeSet<u16>) {
         locked(&self.job.services.answering_ports).insert(self.instance().suite.clone(), ports);
     }
 
-    pub fn is_service_updating(&self) -> bool {
+    pub(crate) fn is_service_updating(&self) -> bool {
         self.job.services.is_updating(&self.instance().suite)
     }
 }

@@ -23,7 +23,7 @@ impl FaultTarget<'_> {
     }
 
     /// Like [`Self::run_script`]. For a container, `user` can be `UID:GID`.
-    pub async fn run_script_as(
+    pub(crate) async fn run_script_as(
         &self,
         user: &str,
         script: &str,
@@ -42,7 +42,7 @@ impl FaultTarget<'_> {
 
     /// Starts shell code as root, with the fault's tag as its name, and leaves it running. Returns true
     /// at its first output, and false if it ends without any.
-    pub async fn start_detached(&self, code: &str) -> Result<bool, Failure> {
+    pub(crate) async fn start_detached(&self, code: &str) -> Result<bool, Failure> {
         let exec = Exec {
             user: Some("root".into()),
             ..Exec::new(shell_words::join(["exec", "sh", "-c", code, self.tag]))
@@ -83,14 +83,14 @@ impl FaultTarget<'_> {
     }
 
     /// Runs the `start` of the member's suite.
-    pub async fn start_service(&self) -> Result<(), Failure> {
+    pub(crate) async fn start_service(&self) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
         service::start(job, member, scope).await
     }
 
-    pub fn has_hypervisor(&self) -> bool {
+    pub(crate) fn has_hypervisor(&self) -> bool {
         has_hypervisor(self.machine.job, self.machine.member)
     }
 
@@ -104,7 +104,7 @@ impl FaultTarget<'_> {
         }
     }
 
-    pub async fn switch(&self, power: Power) -> Result<(), Failure> {
+    pub(crate) async fn switch(&self, power: Power) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -112,7 +112,7 @@ impl FaultTarget<'_> {
     }
 
     /// Writes the member's rules for all network faults in force.
-    pub async fn update_links(&self) -> Result<(), Failure> {
+    pub(crate) async fn update_links(&self) -> Result<(), Failure> {
         let Machine {
             job, member, scope, ..
         } = self.machine;
@@ -121,7 +121,7 @@ impl FaultTarget<'_> {
 
     /// The member's faults of one type that are in force. Keep the guard until they are applied, so
     /// that the last of several concurrent changes sees them all.
-    pub async fn lock_faults<T: Any + Send + Sync>(&self) -> (impl Send, Vec<Arc<T>>) {
+    pub(crate) async fn lock_faults<T: Any + Send + Sync>(&self) -> (impl Send, Vec<Arc<T>>) {
         let Machine { job, member, .. } = self.machine;
         let guard = member.links.lock().await;
         let in_force = job.ledger.in_force().into_iter();

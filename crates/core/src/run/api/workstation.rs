@@ -29,7 +29,7 @@ impl<'a> WorkstationService<'a> {
     }
 
     /// Runs `work` with a scope in which a command can call `kitchen step`.
-    pub async fn accept_requests<F: Future<Output = Result<(), Failure>>>(
+    pub(crate) async fn accept_requests<F: Future<Output = Result<(), Failure>>>(
         self,
         work: impl FnOnce(Scope) -> F,
     ) -> Result<(), Failure> {
@@ -38,7 +38,7 @@ impl<'a> WorkstationService<'a> {
 
     /// Runs `work` with a scope that forwards the ports of `command`. For the step's own command, the
     /// engine does this.
-    pub async fn forward_ports<F: Future<Output = Result<(), Failure>>>(
+    pub(crate) async fn forward_ports<F: Future<Output = Result<(), Failure>>>(
         self,
         command: &str,
         work: impl FnOnce(Scope) -> F,
@@ -55,7 +55,7 @@ impl<'a> WorkstationService<'a> {
     }
 
     /// Discards the checkpoints after this step: they cannot bring back its files on the workstation.
-    pub fn forget_checkpoints(self) -> std::io::Result<()> {
+    pub(crate) fn forget_checkpoints(self) -> std::io::Result<()> {
         let StepContext { job, scope, .. } = self.0;
         let snapshots = job.run.kitchen.snapshots().of(job.task.subject.name());
         let has_step = |point: Point| Some(&point.stages.len()) > scope.step.first();

@@ -70,7 +70,7 @@ impl Scope {
     }
 
     /// A copy for one check, in which only the output of that check counts for `misread`.
-    pub fn for_check(&self) -> Self {
+    pub(crate) fn for_check(&self) -> Self {
         Self {
             misread: Some(LineWatcher::new(misread_script::find_script)),
             ..self.clone()
@@ -78,20 +78,20 @@ impl Scope {
     }
 
     /// Fails if a shell has misread a script during this check.
-    pub fn check_scripts(&self) -> Result<(), Failure> {
+    pub(crate) fn check_scripts(&self) -> Result<(), Failure> {
         let script = self.misread.as_ref().and_then(LineWatcher::found);
         script.map(misread_script::failure).map_or(Ok(()), Err)
     }
 
     /// Points the variables of forwarded ports to the workstation's loopback.
-    pub fn set_port_variables(&self, environment: &mut Environment) {
+    pub(crate) fn set_port_variables(&self, environment: &mut Environment) {
         if let Some(forwarded) = &self.forwarded {
             forwarded.set_variables(environment);
         }
     }
 
     /// Whether it is ended because the steps that it runs beside have ended, and by nothing else.
-    pub fn is_cut_off(&self) -> bool {
+    pub(crate) fn is_cut_off(&self) -> bool {
         let over = |enough: &Enough| enough.over.is_cancelled();
         self.enough.as_ref().is_some_and(over) && !self.cancel.is_cancelled()
     }
@@ -107,14 +107,14 @@ impl Scope {
     }
 
     /// Keeps the message and the exit code of a failed test for `expect_failure`.
-    pub fn capture_case(&self, case: &TestCase) {
+    pub(crate) fn capture_case(&self, case: &TestCase) {
         if let Some(message) = &case.message {
             self.capture(case.exit_code, message);
         }
     }
 
     /// Lets `expect_failure` see a message that was not part of the step's own output.
-    pub fn record_failure_text(&self, text: &str) {
+    pub(crate) fn record_failure_text(&self, text: &str) {
         self.capture(None, text);
         if let Some(mistake) = &self.mistake {
             text.lines().for_each(|line| mistake.inspect_line(line));
@@ -122,21 +122,21 @@ impl Scope {
     }
 
     /// Lets the other members of the step start their batch without this one.
-    pub fn leave_batch(&self) {
+    pub(crate) fn leave_batch(&self) {
         if let Some(seat) = &self.seat {
             seat.leave();
         }
     }
 
     /// Lets the steps begin that wait for a fault beside them.
-    pub fn fault_is_set(&self) {
+    pub(crate) fn fault_is_set(&self) {
         if let Some(in_force) = &self.in_force {
             in_force.cancel();
         }
     }
 
     /// The same, ending after `limit` at the latest.
-    pub fn within(&self, limit: Option<&TimeLimit>) -> Self {
+    pub(crate) fn within(&self, limit: Option<&TimeLimit>) -> Self {
         let mut inner = self.clone();
         if let Some(limit) = limit {
             let deadline = Instant::now() + limit.length;
@@ -156,7 +156,7 @@ impl Scope {
     }
 
     /// The same, in step `step`.
-    pub fn at_step(self, step: &[usize]) -> Self {
+    pub(crate) fn at_step(self, step: &[usize]) -> Self {
         Self {
             step: step.to_vec(),
             ..self

@@ -60,7 +60,7 @@ impl Work {
     }
 
     /// Leads `cx` to the files and the variables of its release.
-    pub fn enter_release(&self, cx: &mut Context) {
+    pub(crate) fn enter_release(&self, cx: &mut Context) {
         let Some(checkout) = &self.checkout else {
             return;
         };

@@ -69,7 +69,7 @@ impl Sink {
         .await;
     }
 
-    pub async fn report_weak_passes(&self, subject: &str, warnings: &[WeakPass]) {
+    pub(crate) async fn report_weak_passes(&self, subject: &str, warnings: &[WeakPass]) {
         for warning in warnings {
             self.send(EventKind::PassedWeakly {
                 subject: subject.into(),
@@ -164,7 +164,7 @@ impl Sink {
         }
     }
 
-    pub fn mask_failure(&self, failure: &mut Failure) {
+    pub(crate) fn mask_failure(&self, failure: &mut Failure) {
         self.mask_text(&mut failure.message);
         self.mask_all(&mut failure.hints);
     }

@@ -15,12 +15,12 @@ const CONFIRM_LIMIT: Duration = Duration::from_secs(20);
 
 impl FaultTarget<'_> {
     /// Gives the fault's step the warning `fault-ineffective`. `reason` is a clause, and `help` a sentence.
-    pub async fn report_miss(&self, reason: &str, help: &str) {
+    pub(crate) async fn report_miss(&self, reason: &str, help: &str) {
         self.report_effect(reason, help, true).await;
     }
 
     /// As [`Self::report_miss`], if the fault may have acted after all.
-    pub async fn report_doubt(&self, reason: &str, help: &str) {
+    pub(crate) async fn report_doubt(&self, reason: &str, help: &str) {
         self.report_effect(reason, help, false).await;
     }
 
@@ -71,7 +71,7 @@ impl FaultTarget<'_> {
     }
 
     /// Tells workloads that the member, or with `is_process` a program on it, ends without warning.
-    pub fn record_kill(&self, is_process: bool) {
+    pub(crate) fn record_kill(&self, is_process: bool) {
         self.machine.evidence().record(Observed::Killed {
             member: self.machine.instance().name.clone(),
             text: self.text.into(),

@@ -99,7 +99,7 @@ impl Member {
         }
     }
 
-    pub fn take_ticket(&self) -> Option<Ticket> {
+    pub(crate) fn take_ticket(&self) -> Option<Ticket> {
         locked(&self.ticket).take()
     }
 
@@ -110,12 +110,12 @@ impl Member {
 
     /// A copy of the state that stores nothing once the member is destroyed. Only this one can write
     /// the [`super::fault_keys`].
-    pub fn state_for_fault(&self) -> State {
+    pub(crate) fn state_for_fault(&self) -> State {
         self.store.copy(Writer::Fault)
     }
 
     /// `state` for a driver that removes the machine: its checkpoints need no room on a disk.
-    pub fn fading(&self, state: &State) -> State {
+    pub(crate) fn fading(&self, state: &State) -> State {
         State::new(state.values().clone(), Arc::new(Fading(self.store.clone())))
     }
 
@@ -133,7 +133,7 @@ impl Member {
     }
 
     /// The TCP ports that the image of a service exposes.
-    pub fn image_ports(&self) -> Vec<u16> {
+    pub(crate) fn image_ports(&self) -> Vec<u16> {
         let ports = self
             .state()
             .get(banquet_sdk::project_copy::IMAGE_PORTS)
@@ -147,14 +147,14 @@ impl Member {
     }
 
     /// Whether it was made, and not removed since.
-    pub fn lives(&self) -> bool {
+    pub(crate) fn lives(&self) -> bool {
         let current = self.store.current();
         let last = current.get("last_action").and_then(Value::as_str);
         last.is_some_and(|last| !Form::is_removal(last))
     }
 
     /// Fails where it does not exist; `step` needs it.
-    pub fn must_live(&self, step: &str) -> Result<(), Failure> {
+    pub(crate) fn must_live(&self, step: &str) -> Result<(), Failure> {
         if self.lives() {
             return Ok(());
         }
@@ -165,12 +165,12 @@ impl Member {
     }
 
     /// Whether anything is known of it.
-    pub fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         !self.store.current().is_empty()
     }
 
     /// Forgets everything (lib/kitchen/instance.rb: the file is removed after destroy).
-    pub fn forget(&self) -> Result<(), Failure> {
+    pub(crate) fn forget(&self) -> Result<(), Failure> {
         *self.store.current() = Arc::default();
         Ok(self.store.file.remove()?)
     }

@@ -23,12 +23,12 @@ impl Clock {
         self.system_start + u64::try_from(self.start.elapsed().as_micros()).unwrap_or_default()
     }
 
-    pub fn instant_at(self, moment: u64) -> Instant {
+    pub(crate) fn instant_at(self, moment: u64) -> Instant {
         self.start + std::time::Duration::from_micros(moment.saturating_sub(self.system_start))
     }
 
     /// The amount to add to a time that another process reads from the system's clock now.
-    pub fn offset_from_system(self) -> i64 {
+    pub(crate) fn offset_from_system(self) -> i64 {
         self.now().wrapping_sub(now()).cast_signed()
     }
 }

@@ -94,14 +94,14 @@ impl Stalls {
     }
 
     /// Takes the delay of a timer in another task or process. A long one is a stall.
-    pub fn report_delay(&self, delay: Period) {
+    pub(crate) fn report_delay(&self, delay: Period) {
         if delay.length() >= SHORTEST_STALL {
             self.current().insert(delay);
         }
     }
 
     /// The stalls that no earlier call has returned.
-    pub fn take_new(&self) -> Vec<Period> {
+    pub(crate) fn take_new(&self) -> Vec<Period> {
         let taken_until = locked(&self.state).taken_until;
         let new = self.since(taken_until);
         locked(&self.state).taken_until = new.last().map_or(taken_until, |it| it.ended);

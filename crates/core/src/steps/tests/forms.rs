@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::config::file_keys::{MULTISUITE, SUITE, TOP};
 use crate::config::key::Key;
-use crate::matrix::steps::OPTION_KEYS;
+use crate::matrix::steps::{OPTION_KEYS, OPTIONS};
 use crate::matrix::tests::load;
 use crate::matrix::values::fields::Fields;
-use crate::matrix::{Form, Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
+use crate::matrix::{Form, Matrix, NoPlugins, StepNode};
 use crate::steps::faults::step::format_keys;
 
 const BASE: &str = "platforms: [{name: p}]\n\
@@ -152,11 +152,10 @@ fn is_taken(form: &Form, key: &str) -> bool {
 #[test]
 fn the_reader_takes_from_a_step_the_keys_that_are_reported_and_no_others() {
     let own = lines().flat_map(Form::keys);
-    let universe: BTreeSet<&str> = own.chain(OPTIONS).chain(VERDICT_OPTIONS).collect();
+    let universe: BTreeSet<&str> = own.chain(OPTIONS).collect();
     for form in lines() {
         for key in universe.iter().filter(|key| **key != "excludes") {
-            let reported =
-                form.has_key(key) || OPTIONS.contains(key) || VERDICT_OPTIONS.contains(key);
+            let reported = form.has_key(key) || OPTIONS.contains(key);
             assert_eq!(is_taken(form, key), reported, "{key} of {}", form.word);
         }
     }

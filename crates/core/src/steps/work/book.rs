@@ -27,11 +27,11 @@ impl Entry {
         !self.counts.is_empty() && !self.counts.contains(&0)
     }
 
-    pub fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         self.is_acknowledged && self.is_complete()
     }
 
-    pub fn is_doubled(&self) -> bool {
+    pub(crate) fn is_doubled(&self) -> bool {
         self.counts.iter().any(|count| *count > 1)
     }
 

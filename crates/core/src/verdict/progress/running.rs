@@ -59,7 +59,7 @@ impl AllRunning {
     }
 
     /// What runs under this number.
-    pub fn numbered(&mut self, number: usize) -> Option<&mut Running> {
+    pub(crate) fn numbered(&mut self, number: usize) -> Option<&mut Running> {
         self.all.get_mut(&number)
     }
 
@@ -76,7 +76,7 @@ impl AllRunning {
     }
 
     /// Takes out the step at this path that began first.
-    pub fn take_step(&mut self, path: &[usize]) -> Option<Running> {
+    pub(crate) fn take_step(&mut self, path: &[usize]) -> Option<Running> {
         let numbers = self.steps.get_mut(path)?;
         let number = numbers.remove(0);
         if numbers.is_empty() {
@@ -86,7 +86,7 @@ impl AllRunning {
     }
 
     /// Takes out the action `what` at `place`.
-    pub fn take_action(&mut self, place: &Place, what: &str) -> Option<Running> {
+    pub(crate) fn take_action(&mut self, place: &Place, what: &str) -> Option<Running> {
         let numbers = self.actions.get_mut(place)?;
         let is = |number: &usize| self.all.get(number).is_some_and(|it| it.what == what);
         let number = numbers.remove(numbers.iter().position(is)?);

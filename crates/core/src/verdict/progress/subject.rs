@@ -98,7 +98,7 @@ pub struct Time {
     /// Counts from 0.
     pub round: usize,
     /// Counts from 0, over all rounds.
-    pub attempt: usize,
+    pub(crate) attempt: usize,
 }
 
 /// A failure that counts.

@@ -93,7 +93,7 @@ impl Statistics {
     }
 
     /// For requests that follow each other without a fixed interval.
-    pub fn for_probe() -> Self {
+    pub(crate) fn for_probe() -> Self {
         Self {
             is_workload: false,
             ..Self::new(0)
@@ -102,7 +102,7 @@ impl Statistics {
 
     /// With `max_outage`, late answers are an outage too. Zero cannot mean that answers take no time,
     /// so it tolerates one interval.
-    pub fn with_max_outage(mut self, max_outage: Option<Duration>) -> Self {
+    pub(crate) fn with_max_outage(mut self, max_outage: Option<Duration>) -> Self {
         self.tolerated_silence =
             match max_outage.map(|it| u64::try_from(it.as_micros()).unwrap_or(u64::MAX)) {
                 Some(0) => self.every,
@@ -119,16 +119,16 @@ impl Statistics {
         self.lost
     }
 
-    pub fn undisturbed(&self) -> &Undisturbed {
+    pub(crate) fn undisturbed(&self) -> &Undisturbed {
         &self.undisturbed
     }
 
     /// The number of requests that a stall has kept from being sent in time.
-    pub fn delayed(&self) -> u64 {
+    pub(crate) fn delayed(&self) -> u64 {
         self.delayed
     }
 
-    pub fn is_last_lost(&self) -> bool {
+    pub(crate) fn is_last_lost(&self) -> bool {
         self.runs
             .last_key_value()
             .is_some_and(|(_, run)| run.last == self.newest)
@@ -177,7 +177,7 @@ impl Statistics {
     }
 
     /// The time since the last answer; empty if the last request was answered.
-    pub fn silence(&self) -> Period {
+    pub(crate) fn silence(&self) -> Period {
         let last = self.runs.last_key_value().map(|(_, run)| run);
         let open = last.filter(|run| run.last == self.newest);
         open.map_or_else(Period::default, |run| Period::new(run.since, run.ended))
@@ -203,7 +203,7 @@ impl Statistics {
     }
 
     /// The length of the longest outage, if the time of `stalls` does not count.
-    pub fn longest_without(&self, stalls: &[Period]) -> u64 {
+    pub(crate) fn longest_without(&self, stalls: &[Period]) -> u64 {
         let outages = self
             .outages()
             .into_iter()

@@ -114,17 +114,17 @@ impl Trouble {
     }
 
     /// Whether the losses still come at their usual rate after `sent` requests.
-    pub fn is_recurring(&self, sent: u64) -> bool {
+    pub(crate) fn is_recurring(&self, sent: u64) -> bool {
         !self.is_unusual(self.answers_until(sent))
     }
 
-    pub fn touches(&self, stalls: &[Period]) -> bool {
+    pub(crate) fn touches(&self, stalls: &[Period]) -> bool {
         stalls
             .iter()
             .any(|it| with_aftermath(*it).overlaps(self.period))
     }
 
-    pub fn exceeds(&self, limit: u64, stalls: &[Period]) -> bool {
+    pub(crate) fn exceeds(&self, limit: u64, stalls: &[Period]) -> bool {
         undisturbed_time(stalls, self.period) > limit
     }
 

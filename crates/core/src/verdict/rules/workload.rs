@@ -19,13 +19,13 @@ const PERSISTENT: u64 = 1_000_000;
 
 #[derive(Default)]
 pub struct Operations {
-    pub max_outage: Option<u64>,
+    pub(crate) max_outage: Option<u64>,
     /// Whether some operations may fail on a healthy store, because the kitchen does not know them.
     has_own_operations: bool,
     kinds: BTreeMap<String, Kind>,
     last_result: Option<u64>,
     /// The longest time without an operation.
-    pub longest_pause: u64,
+    pub(crate) longest_pause: u64,
     /// When the client's input was closed. Its last reads may be late and slow.
     closed: Option<u64>,
 }
@@ -148,7 +148,7 @@ impl Operations {
 
     /// Whether the client should go on, to show whether the service recovers. `waited` is the time
     /// from the end of the steps until now.
-    pub fn awaits_recovery(
+    pub(crate) fn awaits_recovery(
         &self,
         waited: Period,
         open: &[(&str, u64)],
@@ -169,7 +169,7 @@ impl Operations {
     }
 
     /// Losses that went on to the end. A store may refuse operations while a fault is in force.
-    pub fn find_unrecovered(&self, around: &Circumstances) -> Option<Unsteady> {
+    pub(crate) fn find_unrecovered(&self, around: &Circumstances) -> Option<Unsteady> {
         let healed = around.healed.or(self.max_outage.map(|_| 0))?;
         self.kinds.iter().find_map(|(name, kind)| {
             let trouble = self.find_unfinished(kind, around)?;
@@ -204,7 +204,7 @@ impl Operations {
         longest.into_iter().max()
     }
 
-    pub fn check_max_outage(&self, around: &Circumstances) -> Result<(), Failure> {
+    pub(crate) fn check_max_outage(&self, around: &Circumstances) -> Result<(), Failure> {
         let find_excess = |stalls| {
             let limit = self.max_outage?;
             let (length, text) = self.find_longest(&around.changes, stalls)?;
@@ -219,7 +219,7 @@ impl Operations {
 
     /// The stalls in which `max_outage` could have been missed. Lines get their times when the
     /// kitchen reads them, so a stall makes an outage look shorter.
-    pub fn find_blind_stalls(&self, around: &Circumstances) -> Vec<Period> {
+    pub(crate) fn find_blind_stalls(&self, around: &Circumstances) -> Vec<Period> {
         let Some(limit) = self.max_outage else {
             return Vec::new();
         };
@@ -230,7 +230,7 @@ impl Operations {
         stalls.filter(|it| longest + it.length() > limit).collect()
     }
 
-    pub fn has_loss_during(&self, stalls: &[Period]) -> bool {
+    pub(crate) fn has_loss_during(&self, stalls: &[Period]) -> bool {
         let mut outages = self.kinds.values().flat_map(|it| &it.outages);
         outages.any(|it| it.touches(stalls))
     }

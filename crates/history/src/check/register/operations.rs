@@ -10,7 +10,7 @@ use crate::history::{Operation, Outcome};
 pub struct Access {
     /// The value before it; none for a `write`.
     pub needs: Option<usize>,
-    pub leaves: usize,
+    pub(crate) leaves: usize,
     pub call: usize,
     pub end: usize,
     /// Random. The exclusive or of all marks stands for a set of operations.

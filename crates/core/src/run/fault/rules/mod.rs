@@ -29,7 +29,7 @@ type SidedFilter = (Filter, Option<(usize, usize)>);
 
 impl Network<'_> {
     /// The rules that `faults` give to `instance`.
-    pub fn rules_of(&self, instance: &str, faults: &[LedgerEntry]) -> Rules {
+    pub(crate) fn rules_of(&self, instance: &str, faults: &[LedgerEntry]) -> Rules {
         let mut rules = Rules::default();
         let Some(own) = self.hosts.iter().position(|it| it.name == instance) else {
             return rules;

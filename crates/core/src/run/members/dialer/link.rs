@@ -121,7 +121,7 @@ impl Link<'_> {
 
     /// Takes the member's current connection. While there is none, the old one stays, and its calls
     /// report that the member does not answer.
-    pub async fn refresh(&mut self) {
+    pub(crate) async fn refresh(&mut self) {
         let Self {
             dialer,
             member,
@@ -143,14 +143,18 @@ impl Link<'_> {
     }
 
     /// Fails if the driver has no way to the member's ports.
-    pub async fn check_port_access(&self) -> Result<(), Failure> {
+    pub(crate) async fn check_port_access(&self) -> Result<(), Failure> {
         self.dialer
             .relay_to(self.member, self.scope)
             .await
             .map(drop)
     }
 
-    pub async fn open_channel(&self, kind: HostKind, target: &Target) -> Result<Channel, Failure> {
+    pub(crate) async fn open_channel(
+        &self,
+        kind: HostKind,
+        target: &Target,
+    ) -> Result<Channel, Failure> {
         Ok(match kind {
             HostKind::Own => Channel::Stream(self.connection.dial(target.port).await),
             HostKind::Outside => {
@@ -172,7 +176,7 @@ impl Link<'_> {
 
     /// If the member cannot send the request, the peer's own transport gives the same answer, unless
     /// the network has a fault.
-    pub async fn dial_without_curl(
+    pub(crate) async fn dial_without_curl(
         &self,
         target: &Target,
     ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {

@@ -19,7 +19,7 @@ impl Target {
     }
 
     /// The same, where `member` is the one that the step names.
-    pub fn seen_by(mut self, member: &Peer) -> Self {
+    pub(crate) fn seen_by(mut self, member: &Peer) -> Self {
         self.host = self.host.filter(|host| {
             member.address.as_ref() != Some(host) && !member.names().contains(&host.as_str())
         });

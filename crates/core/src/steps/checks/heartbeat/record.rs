@@ -68,7 +68,7 @@ impl<'a> Record<'a> {
     }
 
     /// Adds a sample of `beat`. Returns whether the heartbeat can end, because its result is known.
-    pub async fn add_and_check_end(&mut self, sample: Sample, beat: &Heartbeat) -> bool {
+    pub(crate) async fn add_and_check_end(&mut self, sample: Sample, beat: &Heartbeat) -> bool {
         let is_final = self.over.is_some_and(|over| sample.planned >= over);
         self.has_final_answer |= is_final && sample.error.is_none();
         self.report_delays(&sample, beat);
@@ -76,7 +76,7 @@ impl<'a> Record<'a> {
         is_final && (self.is_complete(beat) || !self.can_still_pass(beat))
     }
 
-    pub fn can_still_pass(&self, beat: &Heartbeat) -> bool {
+    pub(crate) fn can_still_pass(&self, beat: &Heartbeat) -> bool {
         can_still_pass(
             &beat.limits,
             &self.statistics,
@@ -89,7 +89,7 @@ impl<'a> Record<'a> {
         self.has_final_answer && !self.awaits_steadiness(beat)
     }
 
-    pub fn awaits_steadiness(&mut self, beat: &Heartbeat) -> bool {
+    pub(crate) fn awaits_steadiness(&mut self, beat: &Heartbeat) -> bool {
         let now = self.evidence.clock().now();
         let waited = match self.settling {
             Some((waited, awaits)) if !awaits || now < waited.ended + RECHECK => return awaits,
@@ -142,7 +142,7 @@ impl<'a> Record<'a> {
             .await;
     }
 
-    pub async fn report_summary(&self) {
+    pub(crate) async fn report_summary(&self) {
         let summary = self
             .statistics
             .summary(&self.evidence.disturbances(self.began));

@@ -35,7 +35,7 @@ impl Period {
     }
 
     /// Stops new requests after `change`. Never returns.
-    pub async fn stop_after(&self, change: impl Future<Output = ()>) {
+    pub(crate) async fn stop_after(&self, change: impl Future<Output = ()>) {
         change.await;
         self.inner.failed.cancel();
         std::future::pending::<()>().await;

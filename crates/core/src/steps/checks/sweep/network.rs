@@ -44,7 +44,7 @@ impl Selection {
         }
     }
 
-    pub fn has_server(&self, suite: &str) -> bool {
+    pub(crate) fn has_server(&self, suite: &str) -> bool {
         self.servers
             .as_ref()
             .is_none_or(|servers| servers.contains(suite))
@@ -121,19 +121,19 @@ impl<'a> Network<'a> {
             .filter(move |suite| self.name_service(suite) == service)
     }
 
-    pub fn is_selected(&self, link: &Link) -> bool {
+    pub(crate) fn is_selected(&self, link: &Link) -> bool {
         self.list_clients(link).next().is_some() && self.list_servers(link).next().is_some()
     }
 
     /// The chosen members that can be a side of `link`.
-    pub fn list_suites(&self, link: &Link) -> BTreeSet<String> {
+    pub(crate) fn list_suites(&self, link: &Link) -> BTreeSet<String> {
         let suites = self.list_clients(link).chain(self.list_servers(link));
         let members = suites.filter(|suite| *suite != WRITER);
         members.map(String::from).collect()
     }
 
     /// Whether `fault` may hit some connection of `link`.
-    pub fn allows_link(&self, fault: MessageFault, link: &Link) -> bool {
+    pub(crate) fn allows_link(&self, fault: MessageFault, link: &Link) -> bool {
         self.list_clients(link).any(|client| {
             let mut servers = self.list_servers(link);
             servers.any(|server| self.allows(fault, client, server))
@@ -141,7 +141,7 @@ impl<'a> Network<'a> {
     }
 
     /// Whether `fault` may hit a connection between these suites.
-    pub fn allows(&self, fault: MessageFault, client: &str, server: &str) -> bool {
+    pub(crate) fn allows(&self, fault: MessageFault, client: &str, server: &str) -> bool {
         let is_possible = match fault {
             MessageFault::Cut | MessageFault::Hold => true,
             MessageFault::KillClient => self.killable.contains(client),
@@ -160,7 +160,7 @@ impl<'a> Network<'a> {
     }
 
     /// Ends the taps of all members but those of these services.
-    pub fn keep_taps_of(&mut self, services: &BTreeSet<&str>) {
+    pub(crate) fn keep_taps_of(&mut self, services: &BTreeSet<&str>) {
         for suite in self.tapped.clone() {
             if !services.contains(self.name_service(&suite)) {
                 self.tapped.remove(&suite);
@@ -194,7 +194,7 @@ impl<'a> Network<'a> {
         result
     }
 
-    pub async fn refresh_addresses(&mut self) {
+    pub(crate) async fn refresh_addresses(&mut self) {
         let listings: Vec<_> = self.machines.iter().map(Machine::list_addresses).collect();
         for (machine, addresses) in self.machines.iter().zip(join_all(listings).await) {
             for address in addresses {
@@ -205,7 +205,7 @@ impl<'a> Network<'a> {
     }
 
     /// Lets the members of `service` ask about each message. Those that have restarted get a new tap.
-    pub async fn begin_asking(&mut self, id: &str, service: &str) {
+    pub(crate) async fn begin_asking(&mut self, id: &str, service: &str) {
         let mut asked = self.tapped.clone();
         asked.retain(|suite| self.name_service(suite) == service);
         let mode_of = |suite: &str| {
@@ -225,7 +225,7 @@ impl<'a> Network<'a> {
     }
 
     /// It is safe to cancel, and the caller sets the deadline.
-    pub async fn next_message(&mut self) -> Sighting {
+    pub(crate) async fn next_message(&mut self) -> Sighting {
         loop {
             if let (server, Report::Message(message)) = self.taps.next_report().await {
                 return self.identify(server, message);
@@ -233,7 +233,7 @@ impl<'a> Network<'a> {
         }
     }
 
-    pub fn identify(&self, server: String, message: Message) -> Sighting {
+    pub(crate) fn identify(&self, server: String, message: Message) -> Sighting {
         let client = self
             .owners
             .get(&message.client)

@@ -258,7 +258,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The indices of the faults that were in force during an operation.
-    pub fn met_faults(&self) -> BTreeSet<usize> {
+    pub(crate) fn met_faults(&self) -> BTreeSet<usize> {
         self.record.met_faults.clone()
     }
 

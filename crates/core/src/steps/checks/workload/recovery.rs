@@ -27,7 +27,7 @@ impl<'a> Recovery<'a> {
     }
 
     /// Returns when [`Self::check`] is due.
-    pub async fn wait_for_check(&self) {
+    pub(crate) async fn wait_for_check(&self) {
         let enough = self.cx.scope.enough.as_ref();
         match (
             enough.filter(|_| !self.end_of_input.is_cancelled()),

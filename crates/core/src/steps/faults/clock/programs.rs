@@ -43,7 +43,7 @@ pub(super) enum Source {
 
 impl Source {
     /// Why the program `name` does not follow the fault, and the remedy.
-    pub fn explain(self, name: &str) -> Option<(String, &'static str)> {
+    pub(crate) fn explain(self, name: &str) -> Option<(String, &'static str)> {
         let (reason, help) = match self {
             Self::Fault | Self::HiddenSettings => return None,
             Self::Cache => (
@@ -196,7 +196,7 @@ impl Survey {
     }
 
     /// The reason and the remedy, if no process at all would follow the fault.
-    pub fn find_obstacle(&self) -> Option<(String, &'static str)> {
+    pub(crate) fn find_obstacle(&self) -> Option<(String, &'static str)> {
         let services = self.services();
         let follows = |it: &Process| {
             matches!(

@@ -156,7 +156,7 @@ pub(super) const PROCESS: Key = key! {
 };
 
 impl Signal {
-    pub const KIND: &str = "signal";
+    pub(crate) const KIND: &str = "signal";
 
     /// `None` if the step has no `process`.
     pub(super) fn read(fields: &mut Fields<'_, '_>, signal: &str) -> Option<Self> {
