@@ -338,7 +338,7 @@ impl PowerControl for Qemu {
             Switch::Recreate { .. } => self.recreate(cx, state).await?,
             // Every kill is silent, because the guest's kernel ends with QEMU.
             Switch::Plain(_) | Switch::SilentKill | Switch::Restart => {
-                self.set_power(cx, state, switch.power()).await?
+                self.set_power(cx, state, switch.power()).await?;
             }
         }
         Ok(None)

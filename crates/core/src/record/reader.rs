@@ -45,7 +45,7 @@ impl Ending {
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Other {
-    Header(Header),
+    Header(Box<Header>),
     Unknown(serde::de::IgnoredAny),
 }
 
@@ -124,7 +124,7 @@ pub fn read(path: &Path, mut take: impl FnMut(Event)) -> io::Result<Ending> {
                 take(event);
             }
             None => match serde_json::from_str(line) {
-                Ok(Other::Header(header)) => ending.header = Some(header),
+                Ok(Other::Header(header)) => ending.header = Some(*header),
                 Ok(Other::Unknown(_)) => ending.unknown += 1,
                 Err(_) => ending.broken += 1,
             },

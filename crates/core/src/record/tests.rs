@@ -3,6 +3,7 @@
 use std::fs;
 use std::time::{Duration, SystemTime};
 
+use super::store::NoRun;
 use super::*;
 use crate::event::{Event, EventKind, Place};
 

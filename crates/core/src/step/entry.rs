@@ -5,10 +5,9 @@ use std::sync::Arc;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::matrix::steps::declare::{Declare, DeclareBlock, Draft, Parser};
+use crate::matrix::steps::declare::{Declare, DeclareBlock, Parser, Read};
 use crate::matrix::steps::form::Form;
 use crate::matrix::steps::parsed::{Content, Parsed};
-use crate::matrix::values::fields::{Fields, Incomplete};
 use crate::matrix::{Action, Block, StepNode, StepOptions};
 use crate::run::api::traits::{Execute, ExecuteBlock, Fault};
 
@@ -21,7 +20,7 @@ pub(crate) struct Entry {
 #[derive(Clone, Copy)]
 pub(crate) struct FaultReaders {
     /// Reads the fault without the key `for` of its step.
-    pub from_file: fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<Box<dyn Fault>, Incomplete>,
+    pub from_file: Read<Box<dyn Fault>>,
     pub from_record: fn(&Value) -> Option<Box<dyn Fault>>,
 }
 

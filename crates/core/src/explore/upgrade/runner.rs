@@ -48,7 +48,7 @@ pub(in crate::explore) async fn explore<'a>(
     let from = stack.name_old_release();
     let explain = |release: &str, failure: Failure| match failure.cause {
         Cause::Interrupted => failure,
-        _ => failure.prefixed(&format!(
+        _ => failure.prefixed(format!(
             "{release} does not work when fresh, so no upgrade was tried"
         )),
     };

@@ -55,7 +55,7 @@ impl Draft<'_> {
     }
 }
 
-type Read<T> = fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<T, Incomplete>;
+pub(crate) type Read<T> = fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<T, Incomplete>;
 
 /// The `read` of a step, without its type.
 #[derive(Clone, Copy)]
