@@ -5,6 +5,7 @@ mod ends;
 mod output;
 mod start;
 pub mod unlisted;
+mod utf16;
 
 use std::io;
 use std::path::Path;

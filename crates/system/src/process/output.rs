@@ -7,6 +7,8 @@ use std::time::Duration;
 use banquet_sdk::{Line, Output, Result, Stream};
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 
+use super::utf16::Utf16Output;
+
 /// Longest piece of a line that is handed on at once, in bytes; a longer line comes in pieces.
 pub const MAX_LINE: usize = 64 * 1024;
 
@@ -164,36 +166,31 @@ impl<'a> LineWriter<'a> {
     }
 }
 
-/// Cuts chunks of bytes into lines of at most [`MAX_LINE`] bytes. The bytes are UTF-8, unless they begin
-/// with a byte order mark of UTF-16. Invalid ones become U+FFFD.
-#[derive(Debug)]
+/// Cuts chunks of bytes into lines of at most [`MAX_LINE`] bytes. It decodes UTF-16 that follows a
+/// byte order mark.
+#[derive(Debug, Default)]
 pub struct LineSplitter {
-    decoder: encoding_rs::Decoder,
-    /// The text after the last line end.
-    rest: String,
-}
-
-impl Default for LineSplitter {
-    fn default() -> Self {
-        Self {
-            decoder: encoding_rs::UTF_8.new_decoder(),
-            rest: String::new(),
-        }
-    }
+    line: Vec<u8>,
+    utf16: Option<Utf16Output>,
 }
 
 impl LineSplitter {
     /// Takes a chunk; gives the lines that are whole with it.
     pub fn push(&mut self, chunk: &[u8]) -> Vec<String> {
-        let text = self.decode(chunk, false);
         let mut lines = Vec::new();
-        for piece in split_after_line_ends(&text) {
-            self.rest.push_str(piece);
-            while self.rest.len() > MAX_LINE {
-                lines.push(self.cut(self.rest.floor_char_boundary(MAX_LINE)));
+        for piece in split_after_line_ends(chunk) {
+            if self.utf16.is_some() {
+                self.push_utf16(piece, &mut lines);
+                continue;
             }
-            if self.rest.ends_with('\n') {
-                lines.push(self.cut(self.rest.len()));
+            self.line.extend_from_slice(piece);
+            if let Some((utf16, text)) = Utf16Output::detect(&self.line) {
+                let text = text.to_vec();
+                self.line.clear();
+                self.utf16 = Some(utf16);
+                self.push_utf16(&text, &mut lines);
+            } else {
+                self.take_lines(&mut lines);
             }
         }
         lines
@@ -201,39 +198,64 @@ impl LineSplitter {
 
     /// What came after the last line end.
     pub fn finish(&mut self) -> Option<String> {
-        let incomplete = self.decode(&[], true);
-        let line = std::mem::take(self).rest + &incomplete;
-        (!line.is_empty()).then_some(line)
+        if let Some(utf16) = self.utf16.take() {
+            self.line.extend(utf16.into_pending());
+        }
+        (!self.line.is_empty()).then(|| self.cut(self.line.len()))
     }
 
-    fn decode(&mut self, chunk: &[u8], is_last: bool) -> String {
-        let longest = self.decoder.max_utf8_buffer_length(chunk.len());
-        let mut text =
-            String::with_capacity(longest.expect("a chunk is far smaller than the memory"));
-        let _ = self.decoder.decode_to_string(chunk, &mut text, is_last);
-        text
+    fn push_utf16(&mut self, bytes: &[u8], lines: &mut Vec<String>) {
+        let Some(mut utf16) = self.utf16.take() else {
+            return;
+        };
+        let (converted, has_ended) = utf16.convert(bytes);
+        self.utf16 = (!has_ended).then_some(utf16);
+        for piece in split_after_line_ends(&converted) {
+            self.line.extend_from_slice(piece);
+            self.take_lines(lines);
+        }
+    }
+
+    fn take_lines(&mut self, lines: &mut Vec<String>) {
+        let whole = self.line.last() == Some(&b'\n');
+        while self.line.len() > MAX_LINE {
+            lines.push(self.cut(character_start(&self.line, MAX_LINE)));
+        }
+        if whole {
+            lines.push(self.cut(self.line.len()));
+        }
     }
 
     fn cut(&mut self, length: usize) -> String {
-        let line = &self.rest[..length];
-        let text = match line.strip_suffix('\n') {
-            Some(text) => text.strip_suffix('\r').unwrap_or(text),
+        let line = &self.line[..length];
+        let text = match line.strip_suffix(b"\n") {
+            Some(text) => text.strip_suffix(b"\r").unwrap_or(text),
             None => line,
         };
-        let text = text.to_owned();
-        self.rest.drain(..length);
+        // The strict check is several times faster than the lossy one.
+        let text = match str::from_utf8(text) {
+            Ok(valid) => valid.to_owned(),
+            Err(_) => String::from_utf8_lossy(text).into_owned(),
+        };
+        self.line.drain(..length);
         text
     }
 }
 
-/// Like `split_inclusive`, but with the faster search of `memchr`.
-fn split_after_line_ends(mut rest: &str) -> impl Iterator<Item = &str> {
+/// Like `split_inclusive`, which would look at one byte at a time.
+fn split_after_line_ends(mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
     std::iter::from_fn(move || {
-        let length = memchr::memchr(b'\n', rest.as_bytes()).map_or(rest.len(), |index| index + 1);
-        let (piece, after) = rest.split_at(length);
-        rest = after;
-        (!piece.is_empty()).then_some(piece)
+        let length = memchr::memchr(b'\n', rest).map_or(rest.len(), |index| index + 1);
+        rest.split_off(..length).filter(|piece| !piece.is_empty())
     })
+}
+
+/// Where the UTF-8 character around `at` begins; `at` itself where there is none.
+fn character_start(bytes: &[u8], at: usize) -> usize {
+    (at.saturating_sub(3)..=at)
+        .rev()
+        .find(|i| bytes[*i] & 0xc0 != 0x80)
+        .unwrap_or(at)
 }
 
 #[cfg(test)]
@@ -262,17 +284,18 @@ mod tests {
     }
 
     #[test]
-    fn utf16_with_a_mark_is_decoded_whatever_the_chunks() {
+    fn utf16_is_decoded_between_other_lines_whatever_the_chunks() {
         for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
             let units = "\u{FEFF}1..1\r\n\r\nok café 🎉 \u{10A}\r\n".encode_utf16();
-            let bytes: Vec<u8> = units.flat_map(to_bytes).collect();
+            let wide: Vec<u8> = units.flat_map(to_bytes).collect();
+            let bytes = [b"before\n", &wide[..], b"after\n"].concat();
             for size in 1..=bytes.len() {
                 let mut splitter = LineSplitter::default();
                 let lines: Vec<_> = bytes
                     .chunks(size)
                     .flat_map(|it| splitter.push(it))
                     .collect();
-                assert_eq!(lines, ["1..1", "", "ok café 🎉 \u{10A}"]);
+                assert_eq!(lines, ["before", "1..1", "", "ok café 🎉 \u{10A}", "after"]);
             }
         }
     }

@@ -29,7 +29,7 @@ fn a_client_ends_with_its_input_or_with_sigterm() {
 }
 
 #[test]
-fn a_history_with_logs_lists_and_objects_is_read_unless_it_is_utf16() {
+fn a_history_in_utf16_with_logs_lists_and_objects_is_read() {
     let values = "1, ".repeat(30_000);
     let history = format!(
         "\u{FEFF}invoke 1 add k 1\r\ninfo connecting to db\r\nOK 1 add k 1\r\ninvoke 1 read k\r\n\
@@ -38,14 +38,14 @@ fn a_history_with_logs_lists_and_objects_is_read_unless_it_is_utf16() {
     let step = "{workload: {command: cat history}, check: set}";
     let project = trio("driver: dummy\ntransport: dummy", "", step);
     let utf16 = Vec::from_iter(history.encode_utf16().flat_map(u16::to_le_bytes));
-    project.write("history", &history);
-    project
-        .kitchen("test")
-        .succeeds()
-        .prints("info connecting to db")
-        .prints("check set holds for 1 operations");
-    std::fs::write(project.path().join("history"), utf16).unwrap();
-    project.kitchen("test").exits(10).prints("may be UTF-16");
+    for bytes in [history.into_bytes(), utf16] {
+        std::fs::write(project.path().join("history"), bytes).unwrap();
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints("info connecting to db")
+            .prints("check set holds for 1 operations");
+    }
 }
 
 #[test]

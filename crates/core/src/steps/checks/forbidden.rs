@@ -59,6 +59,14 @@ pub(super) struct Found {
 
 impl Search {
     pub fn add_line(&mut self, line: &str) {
+        self.add_text(line);
+        // UTF-16 without a byte order mark has a NUL beside each letter.
+        if line.contains('\0') && line.contains(|letter| letter != '\0') {
+            self.add_text(line.replace('\0', "").trim_end_matches('\r'));
+        }
+    }
+
+    fn add_text(&mut self, line: &str) {
         if self.patterns.is_empty() || self.found.is_some() {
             return;
         }
@@ -131,6 +139,12 @@ mod tests {
         let piece = "x".repeat(MAX_LINE - 2) + "ER";
         assert!(is_found("ERROR", [piece.as_str(), "ROR"]));
         assert!(!is_found("ERROR", ["ER", "ROR"]));
+    }
+
+    #[test]
+    fn utf16_without_a_mark_hides_nothing() {
+        assert!(is_found("^ERROR$", ["E\0R\0R\0O\0R\0\r\0", "\0"]));
+        assert!(!is_found("^$", ["a\0", "\0"]));
     }
 
     #[test]
