@@ -198,7 +198,7 @@ fn undecodable(path: &Path, root: &Path, bytes: &[u8], invalid: &InvalidText) ->
                 .help(help)
         }
         InvalidText::Nul { line } => Problem::error(format!("{shown} has a NUL byte in line {line}"))
-            .help("Save the file as UTF-8. It may be UTF-32, or have UTF-16 that `>>` of Windows PowerShell has appended."),
+            .help("Save the file as UTF-8. It may be UTF-32 or UTF-16 without a byte order mark, or have UTF-16 that `>>` of Windows PowerShell has appended."),
     }
 }
 

@@ -299,6 +299,13 @@ impl Reader<'_> {
                 }
                 _ => Ok(text.clone()),
             },
+            Value::Map(_) => Err(self
+                .problem(
+                    "a key must be text, and this is a map",
+                    key.span,
+                    "not text",
+                )
+                .help("If a value begins with `{{`, put all of it in quotes.")),
             other => {
                 let written = match other {
                     Value::Scalar(value) => value.to_string(),

@@ -63,7 +63,7 @@ pub(super) fn explain(source: &Arc<Source>, file: u16, error: &SyntaxError) -> P
         );
         nearby.extend(nearby_lines(&source.text, quote));
     }
-    problem.help(advice(&nearby))
+    problem.help(advice(error.reason, &nearby))
 }
 
 /// The line of `span`, and the one before it.
@@ -77,7 +77,7 @@ fn line_end(text: &str, span: Span) -> usize {
     text[start..].find('\n').map_or(text.len(), |at| start + at)
 }
 
-fn advice(nearby: &[&str]) -> &'static str {
+fn advice(reason: &str, nearby: &[&str]) -> &'static str {
     let has_tab = |line: &&str| line.trim_start_matches([' ', '-']).starts_with('\t');
     let has_typographic_quote = |line: &&str| {
         let code = line.split('#').next().unwrap_or_default();
@@ -85,7 +85,12 @@ fn advice(nearby: &[&str]) -> &'static str {
         code.contains(DOUBLE_QUOTES)
             || words.any(|it| it.starts_with(SINGLE_QUOTES) || it.ends_with(SINGLE_QUOTES))
     };
-    if nearby.iter().any(has_tab) {
+    if reason.contains("escape") || reason.contains("hexdecimal") {
+        "In double quotes, a backslash begins an escape. Use single quotes, or write it twice."
+    } else if reason.contains("alphabetic or numeric") {
+        "The name of an anchor or alias can have only letters, digits, `-` and `_`. A text that begins \
+         with `&` or `*` needs quotes."
+    } else if nearby.iter().any(has_tab) {
         "YAML is indented with spaces: replace the tabs."
     } else if nearby.iter().any(has_typographic_quote) {
         USE_STRAIGHT_QUOTES
