@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::Config;
+use crate::config::Config;
 
 /// The acceptance of the licence.
 #[derive(Debug, Default, Deserialize, JsonSchema)]

@@ -8,7 +8,7 @@ use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::tool::{Stage, read_json};
 use serde_json::{Map, Value, json};
 
-use crate::Config;
+use crate::config::Config;
 
 /// Options with a default on InSpec's command line. That default wins over the configuration, so
 /// they must be arguments.

@@ -5,7 +5,7 @@ use banquet_sdk::{Context, Error, Result, Shell, SshTarget, Target, WinrmTarget,
 use banquet_sdk_tools::tool::Base;
 use serde_json::{Map, Value, json};
 
-use crate::Config;
+use crate::config::Config;
 
 /// Options of `inspec exec` (as its configuration file has them) and variables for it.
 pub(crate) type Way = (Map<String, Value>, Vec<(String, String)>);

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use banquet_sdk::lenient::{self, List, Seconds};
 use banquet_sdk::values::parse_boolean;
-use banquet_sdk::{Context, Result, Section, State};
+use banquet_sdk::{Context, PluginInfo, Result, Section, State};
 use banquet_sdk_tools::settings::seconds;
 use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
@@ -168,7 +168,8 @@ impl Config {
     /// `connection`). An error names the key at fault.
     pub fn of(cx: &Context, state: &State) -> Result<Self> {
         // A constant that takes long to derive from the schema.
-        static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| crate::info().keys());
+        static KEYS: LazyLock<Vec<String>> =
+            LazyLock::new(|| PluginInfo::of::<Config>("", "").keys());
         let mut section = Section::clone(&cx.section);
         for key in &*KEYS {
             if let Some(value) = state.get(key) {

@@ -6,16 +6,9 @@ mod turns;
 
 use std::sync::Arc;
 
-use self::rules::Rollout;
+pub(crate) use self::rules::Rolling;
 use crate::config::{Map, Node};
 use crate::step::*;
-
-#[derive(Serialize)]
-pub(crate) struct Rolling {
-    /// The number of children that undo a turn. They follow the turns, the last one first.
-    pub back_count: usize,
-    pub rules: Rollout,
-}
 
 impl DeclareBlock for Rolling {
     const FORM: Form = Form {

@@ -5,8 +5,7 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
-use super::Rolling;
-use super::rules::Rollout;
+use super::rules::{Rolling, Rollout};
 use crate::config::{Map, Node, Span, Value};
 use crate::matrix::steps::names::{is_pattern, meant};
 use crate::step::*;

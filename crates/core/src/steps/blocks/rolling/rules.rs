@@ -1,8 +1,15 @@
-//! The pace of `rolling`.
+//! The value of a `rolling` block, and its pace.
 
 use serde::Serialize;
 
 use crate::matrix::Window;
+
+#[derive(Serialize)]
+pub(crate) struct Rolling {
+    /// The number of children that undo a turn. They follow the turns, the last one first.
+    pub back_count: usize,
+    pub rules: Rollout,
+}
 
 /// The block of a turn has the name of its suite.
 #[derive(Clone, Debug, Default, Serialize)]
