@@ -36,7 +36,7 @@ fn braces_of_other_tools_are_passed_on() {
 #[test]
 fn ours_differ_from_others_in_one_text() {
     let text = "a {{ x }} {{peers.a.address}} {{#if peers.db}}{{ y }}{{/if}}";
-    let pieces = split_text(text, &names().into(), false).expect("all of it is closed");
+    let pieces = split_text(text, &names(), false).expect("all of it is closed");
     let tags: Vec<&str> = pieces
         .iter()
         .filter_map(|piece| match piece {
@@ -267,7 +267,7 @@ proptest! {
     #[test]
     fn pieces_are_the_whole_text(parts in proptest::collection::vec(fragment(), 0..12)) {
         let text = parts.concat().replace('\\', "");
-        if let Ok(pieces) = split_text(&text, &names().into(), false) {
+        if let Ok(pieces) = split_text(&text, &names(), false) {
             let whole: String = pieces.iter().map(|piece| match piece {
                 Piece::Text(text) => text,
                 Piece::Tag(tag) => tag.source,
