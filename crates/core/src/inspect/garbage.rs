@@ -45,7 +45,7 @@ impl Session {
         })
     }
 
-    /// Removes one of [`Garbage::records`] under the cluster's lock.
+    /// Removes one of `Garbage::records` under the cluster's lock.
     pub fn remove_cluster_record(&self, cluster: &str) -> Result<(), state::Error> {
         let kitchen = self.project().kitchen();
         let _lock = Lock::take(&kitchen, cluster, "gc", None)?;

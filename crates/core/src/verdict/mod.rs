@@ -1,4 +1,4 @@
-//! Decides what has passed. The [`rules`] judge the plan and the observations of a run, and their
+//! Decides what has passed. The `rules` judge the plan and the observations of a run, and their
 //! results become events. [`progress`] folds all events, and a [`Verdict`] is the result as plain data:
 //! it is stored beside the record, and the exit code and all reports are made from it.
 

@@ -56,7 +56,7 @@ impl NamedTable<'_> {
         )
     }
 
-    /// `replies` answer [`list_tables`].
+    /// `replies` answer `list_tables`.
     pub fn is_listed_in(&self, replies: &[u8]) -> bool {
         let name = [self.name.as_bytes(), &[0]].concat();
         let mut tables = messages(replies).filter_map(|(_, body)| body.split_at_checked(4));

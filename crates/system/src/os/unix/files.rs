@@ -70,7 +70,7 @@ pub(crate) fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOption
     options.custom_flags((OFlags::NONBLOCK | OFlags::NOCTTY).bits().cast_signed())
 }
 
-/// Keeps `open` from following a link, in addition to what [`open_without_waiting`] does.
+/// Keeps `open` from following a link, in addition to what `open_without_waiting` does.
 pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
     options.custom_flags((OFlags::NONBLOCK | OFlags::NOFOLLOW).bits().cast_signed())
 }
