@@ -75,7 +75,7 @@ impl Assessment {
         let saved = store.of(name).into_iter().filter(Snapshot::is_complete);
         let saved = saved.filter_map(|it| {
             Some(Start {
-                point: Point::read(&Point::file_of(&it))?,
+                point: Point::read(&it.point_file())?,
                 snapshot: Some(it),
             })
         });

@@ -12,7 +12,6 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::inputs::Inputs;
-use crate::snapshots::Snapshot;
 use crate::state::{Error, Format};
 
 /// The first stages of a test, which have all passed.
@@ -85,11 +84,6 @@ impl Point {
     pub fn key(&self) -> String {
         let all = Vec::from_iter(self.stages.iter().map(|it| &it.inputs.hashes));
         blake3::hash(format!("{all:?}").as_bytes()).to_hex()[..12].into()
-    }
-
-    /// Where the point of a checkpoint is.
-    pub(crate) fn file_of(snapshot: &Snapshot) -> PathBuf {
-        snapshot.point_file()
     }
 
     /// None also if the file is damaged or has a newer format.

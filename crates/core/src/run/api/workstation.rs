@@ -9,6 +9,7 @@ use crate::run::engine::context::{on_workstation, set_step_variables};
 use crate::run::engine::scope::Scope;
 use crate::run::members::ports::access::{Access, LocalCommand};
 use crate::run::requests::serve::with_requests;
+use crate::snapshots::Snapshot;
 use crate::state::Project;
 
 #[derive(Clone, Copy)]
@@ -61,7 +62,7 @@ impl<'a> WorkstationService<'a> {
         let has_step = |point: Point| Some(&point.stages.len()) > scope.step.first();
         snapshots
             .iter()
-            .map(Point::file_of)
+            .map(Snapshot::point_file)
             .filter(|it| Point::read(it).is_some_and(has_step))
             .try_for_each(|it| Marks::remove(&it))
     }

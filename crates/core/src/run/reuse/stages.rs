@@ -197,8 +197,9 @@ impl<'a> Reuse<'a> {
                 .is_ok_and(|it| it.snapshot_kind() == Snapshots::Quick)
         }) {
             match snapshot::save(job, &format!("reuse:{}", self.point.key()), scope).await {
-                Ok(snapshot) => untouched()
-                    .and_then(|()| Ok(self.point.write(&Point::file_of(&snapshot))?))?,
+                Ok(snapshot) => {
+                    untouched().and_then(|()| Ok(self.point.write(&snapshot.point_file())?))?;
+                }
                 Err(failure) if failure.cause == Cause::Interrupted => return Err(failure),
                 Err(failure) => {
                     job.warn(&format!("no checkpoint is saved: {}", failure.message))
