@@ -17,7 +17,6 @@ use crate::state::{Broken, ClusterRecord};
 
 /// One problem.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Diagnosis {
     /// The name of a cluster, or a phrase such as `driver docker of web-debian`.
     pub subject: String,

@@ -12,7 +12,6 @@ use crate::state::{self, ClusterRecord, Found, Lock};
 
 /// It serialises as `kitchen gc --json` prints it.
 #[derive(Serialize)]
-#[non_exhaustive]
 pub struct Garbage {
     /// The id in the labels of the project's resources.
     pub project: String,

@@ -16,7 +16,6 @@ use crate::state::{self, ClusterRecord, Project, StateFile};
 
 /// It serialises as one list, with the clusters first.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Listing {
     pub clusters: Vec<ClusterRow>,
     pub instances: Vec<InstanceRow>,
@@ -26,7 +25,6 @@ pub struct Listing {
 
 /// An instance, with the keys of Test Kitchen. Plugins have their [`class_name`].
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct InstanceRow {
     pub instance: String,
     pub driver: String,
@@ -48,7 +46,6 @@ pub struct InstanceRow {
 }
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct LiveDetails {
     pub log_path: PathBuf,
     pub structured_log_path: PathBuf,
@@ -58,7 +55,6 @@ pub struct LiveDetails {
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct ClusterRow {
     pub cluster: String,
     /// The [`class_name`] of each driver, once.
@@ -80,7 +76,6 @@ pub struct ClusterRow {
 
 /// A fault that a step has set and that was not undone yet.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct ActiveFault {
     pub step: String,
     pub members: Vec<String>,

@@ -13,7 +13,6 @@ use crate::matrix::{Instance, Kind};
 use crate::{Session, plan, state};
 
 /// An instance with its state.
-#[non_exhaustive]
 pub struct Machine<'a> {
     session: &'a Session,
     pub instance: &'a Arc<Instance>,

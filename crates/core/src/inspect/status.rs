@@ -14,7 +14,6 @@ use crate::matrix::{Instance, Kind};
 
 /// The driver's answer. Unknown values are not serialised.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Status {
     /// Whether the machine runs.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,7 +34,6 @@ pub struct Status {
 
 /// The result of an attempt to connect.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Probe {
     pub reachable: bool,
     /// `reachable`, `unreachable` or `not_created`.

@@ -19,7 +19,6 @@ use crate::state::Project;
 
 /// The result of checking a configuration. It serialises as `kitchen validate --json` prints it.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Validation {
     /// In the order of the files.
     pub problems: Vec<Problem>,

@@ -96,14 +96,17 @@ mod tests {
     use super::*;
 
     fn row(name: &str, action: Option<&str>, error: Option<&str>) -> InstanceRow {
-        let mut row = InstanceRow::default();
-        row.instance = name.into();
-        [row.driver, row.provisioner, row.verifier, row.transport] =
-            ["Dummy", "Shell", "Busser", "Ssh"].map(Into::into);
-        row.transport_used = "Docker".into();
-        row.last_action = action.map(Into::into);
-        row.last_error = error.map(Into::into);
-        row
+        InstanceRow {
+            instance: name.into(),
+            driver: "Dummy".into(),
+            provisioner: "Shell".into(),
+            verifier: "Busser".into(),
+            transport: "Ssh".into(),
+            transport_used: "Docker".into(),
+            last_action: action.map(Into::into),
+            last_error: error.map(Into::into),
+            ..InstanceRow::default()
+        }
     }
 
     fn status(live: Option<bool>, probe_state: Option<&'static str>) -> Status {
@@ -142,13 +145,15 @@ mod tests {
 
     #[test]
     fn a_large_cluster_stays_on_its_line() {
-        let mut row = ClusterRow::default();
-        row.cluster = "web-a".into();
-        row.drivers = vec!["Sandbox".into(), "Docker".into()];
-        row.suites = (1..=50).map(|number| format!("web{number}")).collect();
-        row.last_step = Some("3 verify web1".into());
-        row.created = true;
-        row.last_error = Some("exit code 1".into());
+        let row = ClusterRow {
+            cluster: "web-a".into(),
+            drivers: vec!["Sandbox".into(), "Docker".into()],
+            suites: (1..=50).map(|number| format!("web{number}")).collect(),
+            last_step: Some("3 verify web1".into()),
+            created: true,
+            last_error: Some("exit code 1".into()),
+            ..ClusterRow::default()
+        };
         let cells: Vec<String> = of_cluster(&row).into_iter().map(|cell| cell.0).collect();
         let suites = "web1, web2, web3, web4, web5, … (50)";
         assert_eq!(
