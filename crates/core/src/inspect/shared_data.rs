@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::Context;
 use banquet_sdk::project_copy::{ProjectCopy, SharedData};
+use banquet_system::tasks::block_on_own_thread;
 
 use crate::matrix::Kind;
 use crate::plan::{Planner, plugin_context};
@@ -35,20 +36,11 @@ pub(super) fn find_shared_data(planner: &Planner<'_>, finds_users: bool) -> Vec<
     found
 }
 
-/// Runs on a thread of its own, because the caller may be inside a runtime.
 fn ask(copy: &dyn ProjectCopy, cx: &Context, finds_users: bool) -> Option<Vec<SharedData>> {
-    let ask = || {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .ok()?;
-        runtime.block_on(async {
-            tokio::time::timeout(ENGINE_LIMIT, copy.shared_data(cx, finds_users))
-                .await
-                .ok()?
-                .ok()
-        })
-    };
-    std::thread::scope(|scope| scope.spawn(ask).join())
-        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    block_on_own_thread(async || {
+        let answer = tokio::time::timeout(ENGINE_LIMIT, copy.shared_data(cx, finds_users)).await;
+        Ok(answer.ok().and_then(Result::ok))
+    })
+    .ok()
+    .flatten()
 }
