@@ -35,7 +35,6 @@ pub struct SessionOptions {
 /// process before something is started.
 #[derive(Clone, Debug)]
 pub struct Session {
-    configuration: Arc<Config>,
     kitchen: Kitchen,
 }
 
@@ -131,14 +130,14 @@ impl Session {
                     .collect(),
                 secrets,
                 found_empty,
+                config: Arc::new(configuration),
             },
-            configuration: Arc::new(configuration),
         })
     }
 
     /// The merged configuration.
     pub fn configuration(&self) -> &Config {
-        &self.configuration
+        &self.kitchen.config
     }
 
     /// The instances and clusters that the configuration describes.
@@ -199,7 +198,7 @@ impl Session {
     fn list_gate_obstacles(&self, members: &[Arc<Instance>]) -> Vec<Obstacle> {
         let unknown = self.unknown_keys(members);
         let known = self
-            .configuration
+            .configuration()
             .warnings
             .iter()
             .chain(&self.matrix().warnings);
@@ -272,8 +271,7 @@ impl Session {
             options.gate = true;
             options.require_tests |= matches!(plan.command, Command::Test | Command::Verify);
         }
-        let config = Some(self.configuration.clone());
-        run::start_with_config(plan, self.kitchen.clone(), config, options, control)
+        run::start(plan, self.kitchen.clone(), options, control)
     }
 
     /// The saved disks of the project.

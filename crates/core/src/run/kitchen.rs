@@ -27,6 +27,7 @@ pub struct Kitchen {
     /// The directory of the configuration, and its `.kitchen`.
     pub project: Project,
     pub registry: Registry,
+    pub config: Arc<Config>,
     /// All that the configuration describes.
     pub matrix: Arc<Matrix>,
     /// The files of the configuration and its reports, which are no inputs of a step.
@@ -146,8 +147,6 @@ pub(crate) struct Run<'a> {
     pub started: tokio::time::Instant,
     pub command: Command,
     pub kitchen: &'a Kitchen,
-    /// Without it, tests cannot request steps.
-    pub config: Option<&'a Config>,
     pub options: &'a Options,
     pub control: &'a Control,
     /// The number of approvals that were asked for.

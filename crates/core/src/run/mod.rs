@@ -30,7 +30,7 @@ pub use crate::steps::checks::heartbeat::asker_main;
 pub(crate) use actions::hook_settings::check as check_hook;
 pub use control::{Approver, Control};
 pub use engine::dispatcher::RunHandle;
-pub(crate) use engine::dispatcher::start_with_config;
+pub(crate) use engine::dispatcher::start;
 pub use events::summary::{SubjectSummary, Summary};
 pub(crate) use kitchen::Kitchen;
 pub use kitchen::{Options, Stop};

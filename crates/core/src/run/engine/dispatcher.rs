@@ -16,7 +16,6 @@ use tokio::time::Instant;
 
 use super::executor::Executor;
 use super::job::Job;
-use crate::config::Config;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use crate::plan::{Plan, Task};
 use crate::run::control::Control;
@@ -48,14 +47,8 @@ pub struct RunHandle {
 /// Events that may wait for their reader; then the run waits.
 const WAITING: usize = 1024;
 
-/// A run of `plan` that has not begun yet. With `config`, the tests of the run can request steps.
-pub(crate) fn start_with_config(
-    plan: Plan,
-    kitchen: Kitchen,
-    config: Option<Arc<Config>>,
-    options: Options,
-    control: Control,
-) -> RunHandle {
+/// A run of `plan` that has not begun yet.
+pub(crate) fn start(plan: Plan, kitchen: Kitchen, options: Options, control: Control) -> RunHandle {
     let (sender, events) = mpsc::channel(WAITING);
     let stop = Stop::default();
     let stopped = stop.clone();
@@ -64,15 +57,7 @@ pub(crate) fn start_with_config(
         let programs = own::directory_of_own(&kitchen);
         let other = programs.as_ref().err().map(ToString::to_string);
         let owner = Owner::new(&kitchen.project.kitchen(), programs.ok().flatten());
-        let run = run(
-            &plan,
-            &kitchen,
-            config.as_deref(),
-            (&options, &control),
-            &stopped,
-            sender,
-            other,
-        );
+        let run = run(&plan, &kitchen, &options, &control, &stopped, sender, other);
         owner.own(run).await
     };
     RunHandle {
@@ -86,8 +71,8 @@ pub(crate) fn start_with_config(
 async fn run(
     plan: &Plan,
     kitchen: &Kitchen,
-    config: Option<&Config>,
-    (options, control): (&Options, &Control),
+    options: &Options,
+    control: &Control,
     stop: &Stop,
     events: mpsc::Sender<Event>,
     other: Option<String>,
@@ -110,7 +95,6 @@ async fn run(
             started: Instant::now(),
             command: plan.command,
             kitchen,
-            config,
             options,
             control,
             approval_count: 0.into(),

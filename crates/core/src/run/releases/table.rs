@@ -8,7 +8,7 @@ use banquet_sdk::releases::Release;
 use banquet_stack::release::find_release;
 use banquet_system::tasks::spawn_blocking;
 
-use crate::config::{self, Config};
+use crate::config;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Matrix};
 use crate::run::kitchen::{Kitchen, Run};
@@ -40,17 +40,11 @@ impl ReleaseTable {
             return Ok(checkout.clone());
         }
         let kitchen = run.kitchen.clone();
-        let config = run.config.cloned();
         let platform = platform.to_owned();
         let own_words = words.to_vec();
         let reading = spawn_blocking(move || {
             let release = find_release(&own_words, &kitchen.project.root)?;
-            Ok::<_, Failure>(Checkout::read(
-                release,
-                &kitchen,
-                config.as_ref(),
-                &platform,
-            ))
+            Ok::<_, Failure>(Checkout::read(release, &kitchen, &platform))
         });
         let checkout = Arc::new(reading.await??);
         known.insert(words.into(), checkout.clone());
@@ -63,7 +57,7 @@ impl ReleaseTable {
 }
 
 impl Checkout {
-    fn read(release: Release, kitchen: &Kitchen, current: Option<&Config>, platform: &str) -> Self {
+    fn read(release: Release, kitchen: &Kitchen, platform: &str) -> Self {
         let project = &kitchen.project;
         let tests = project.test_dir.strip_prefix(&project.root);
         let mut checkout = Self {
@@ -71,10 +65,10 @@ impl Checkout {
             suites: Ok(kitchen.matrix.instances.clone()),
             release,
         };
-        let Some(current) = current.filter(|_| !checkout.release.words.is_empty()) else {
+        if checkout.release.words.is_empty() {
             return checkout;
-        };
-        match config::load_release(current, &checkout.release, platform) {
+        }
+        match config::load_release(&kitchen.config, &checkout.release, platform) {
             Ok(config) => {
                 kitchen.secrets.learn(config.secrets());
                 checkout.suites = Ok(Matrix::survey(&config, &kitchen.registry).0.instances);

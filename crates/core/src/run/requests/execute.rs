@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex};
 use tokio_util::sync::CancellationToken;
 
 use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
-use crate::config::Config;
 use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
 use crate::plan::title::title;
@@ -27,7 +26,6 @@ use crate::verdict::rules::{Timing, Viewpoint};
 pub(super) struct Requester<'a> {
     job: &'a Job<'a>,
     cluster: &'a Cluster,
-    config: &'a Config,
     scope: &'a Scope,
     began: u64,
     children: AtomicUsize,
@@ -37,16 +35,10 @@ pub(super) struct Requester<'a> {
 }
 
 impl<'a> Requester<'a> {
-    pub fn new(
-        job: &'a Job<'a>,
-        cluster: &'a Cluster,
-        config: &'a Config,
-        scope: &'a Scope,
-    ) -> Self {
+    pub fn new(job: &'a Job<'a>, cluster: &'a Cluster, scope: &'a Scope) -> Self {
         Self {
             job,
             cluster,
-            config,
             scope,
             began: job.clock.now(),
             children: AtomicUsize::new(0),
@@ -65,18 +57,21 @@ impl<'a> Requester<'a> {
             return self.refuse_invalid(message, vec![hint]).await;
         }
         let (registry, secrets) = (self.job.registry(), &self.job.run.sink.secrets);
-        let node =
-            match read_single_step(&request.step, self.cluster, self.config, registry, secrets) {
-                Ok(node) => node,
-                Err(error) => {
-                    let messages =
-                        Vec::from_iter(error.problems.iter().map(|it| it.message.as_str()));
-                    let hints = error.problems.iter().filter_map(|it| it.help.clone());
-                    return self
-                        .refuse_invalid(messages.join("\n"), hints.collect())
-                        .await;
-                }
-            };
+        let config = &self.job.run.kitchen.config;
+        let node = match read_single_step(&request.step, self.cluster, config, registry, secrets) {
+            Ok(node) => node,
+            Err(error) => {
+                let problems = &error.problems;
+                let messages: Vec<_> = problems
+                    .iter()
+                    .map(|problem| problem.message.as_str())
+                    .collect();
+                let hints = problems.iter().filter_map(|problem| problem.help.clone());
+                return self
+                    .refuse_invalid(messages.join("\n"), hints.collect())
+                    .await;
+            }
+        };
         if let Some(message) = self.find_conflict(&node) {
             let hint = "Make it a step of the multisuite.".into();
             return self.refuse_invalid(message, vec![hint]).await;

@@ -33,7 +33,7 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
     scope: &Scope,
     work: impl FnOnce(Scope) -> F,
 ) -> Result<(), Failure> {
-    let Some((cluster, config)) = job.task.cluster.as_deref().zip(job.run.config) else {
+    let Some(cluster) = job.task.cluster.as_deref() else {
         return work(scope.clone()).await;
     };
     let (mut listener, directory) = match listen(job) {
@@ -44,7 +44,7 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
             return work(scope.clone()).await;
         }
     };
-    let requester = Requester::new(job, cluster, config, scope);
+    let requester = Requester::new(job, cluster, scope);
     let ended = scope.cancel.child_token();
     let mut work = pin!(work(Scope {
         step_socket: Some(listener.address().into()),

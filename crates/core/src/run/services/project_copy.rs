@@ -85,7 +85,7 @@ pub(in crate::run) async fn review_shared_data(job: &Job<'_>) -> Result<(), Fail
     if job.task.begins_anew() {
         shared.retain(|data| !data.ends_with_cluster);
     }
-    let is_strict = job.run.options.gate || job.run.config.is_some_and(|it| it.strict);
+    let is_strict = job.run.options.gate || job.run.kitchen.config.strict;
     let is_refused = |data: &SharedData| data.is_refused || (is_strict && data.is_in_use);
     let refused = shared
         .iter()

@@ -99,12 +99,7 @@ impl Access {
         }
         let root = &job.run.kitchen.project.root;
         let directory = root.join(command.cwd.unwrap_or_default());
-        let mut found = Gather::declaring(
-            job.run
-                .config
-                .iter()
-                .flat_map(|config| config.declared.clone()),
-        );
+        let mut found = Gather::declaring(job.run.kitchen.config.declared.clone());
         gather_from_files(&mut found, &command.texts, &directory, root);
         job.run.sink.secrets.learn(found);
         let unreachable =
