@@ -120,8 +120,6 @@ impl Session {
             kitchen: Kitchen {
                 project,
                 registry,
-                expressions: !matrix.clusters.is_empty(),
-                destroy_limit: matrix.destroy_limit.clone(),
                 program,
                 environment: files.environment,
                 matrix: Arc::new(matrix),

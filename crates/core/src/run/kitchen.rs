@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::control::Control;
 use super::events::sink::Sink;
 use crate::config::Config;
-use crate::matrix::{Matrix, TimeLimit};
+use crate::matrix::Matrix;
 use crate::plan::{Command, Task};
 use crate::registry::Registry;
 use crate::reuse::{Files, Reader};
@@ -32,11 +32,6 @@ pub struct Kitchen {
     pub matrix: Arc<Matrix>,
     /// The files of the configuration and its reports, which are no inputs of a step.
     pub own_files: Vec<PathBuf>,
-    /// Whether `{{…}}` in values of suites, provisioners and verifiers are expressions: in a
-    /// configuration that has multisuites.
-    pub expressions: bool,
-    /// How long a driver may take to destroy a machine, where that is configured.
-    pub destroy_limit: Option<TimeLimit>,
     /// This program, where it answers [`asker_main`](super::asker_main): heartbeats ask by it, and
     /// commands of the workstation find it as `kitchen`.
     pub program: Option<PathBuf>,

@@ -75,7 +75,7 @@ pub(crate) async fn destroy(
 /// How long a driver may take to destroy, and where that was said.
 fn destroy_limit(job: &Job<'_>, driver: &str) -> (Duration, String) {
     let driver = job.registry().builtin_driver(driver);
-    match &job.run.kitchen.destroy_limit {
+    match &job.run.kitchen.matrix.destroy_limit {
         Some(limit) => (limit.length, format!(" ({})", limit.from)),
         None if driver.is_some_and(|it| it.modules().is_some()) => (MODULE_LIMIT, String::new()),
         None => (limits::DESTROY, String::new()),

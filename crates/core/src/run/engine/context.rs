@@ -212,7 +212,7 @@ fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<
     let user_code = matches!(kind, Kind::Provisioner | Kind::Verifier);
     // A project without clusters has no expressions, unless an instance names one of its ports
     // or has outputs.
-    let is_enabled = job.run.kitchen.expressions
+    let is_enabled = !job.run.kitchen.matrix.clusters.is_empty()
         || !job.members.named_ports.0.is_empty()
         || work.instance.driver.section.has_outputs();
     if !is_enabled || !user_code || !has_expressions(section) {
