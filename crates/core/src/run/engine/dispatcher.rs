@@ -247,11 +247,14 @@ impl Dispatcher<'_> {
         let started = Instant::now();
         let began = described::subject(task, task.command_word(self.run.command));
         self.run.sink.send(began).await;
-        let (outcome, steps) = self.job(task).await;
+        let ended = self.job(task).await;
+        let (outcome, steps) =
+            ended.unwrap_or_else(|failure| (Outcome::Failed(failure), Vec::new()));
         self.finished(task, outcome, started.elapsed(), steps).await
     }
 
-    async fn job(&self, task: &Task) -> (Outcome, Vec<StepSummary>) {
+    /// Fails if the job cannot begin.
+    async fn job(&self, task: &Task) -> Result<(Outcome, Vec<StepSummary>), Failure> {
         if let Some(obstacle) = task.obstacles.first() {
             let mut failure = Failure::new(Cause::Config, &obstacle.message);
             failure.hints = obstacle.hints.clone();
@@ -259,7 +262,7 @@ impl Dispatcher<'_> {
                 failure.message = format!("{}\n{}", failure.message, other.message);
                 failure.hints.extend(other.hints.iter().cloned());
             }
-            return (Outcome::Failed(failure), Vec::new());
+            return Err(failure);
         }
         for warning in &task.warnings {
             self.run.sink.warn(task.subject.name(), warning).await;
@@ -268,36 +271,24 @@ impl Dispatcher<'_> {
             .sink
             .report_weak_passes(task.subject.name(), &task.weak_passes)
             .await;
-        let lock = match self.lock(task, task.subject.lock()).await {
-            Ok(lock) => lock,
-            Err(failure) => return (Outcome::Failed(failure), Vec::new()),
-        };
-        let job = match Job::open(&self.run, task, &lock).await {
-            Ok(mut job) => {
-                describe_services(&mut job);
-                Arc::new(job)
-            }
-            Err(failure) => return (Outcome::Failed(failure), Vec::new()),
-        };
+        let lock = self.lock(task, task.subject.lock()).await?;
+        let mut job = Job::open(&self.run, task, &lock).await?;
+        describe_services(&mut job);
+        let job = Arc::new(job);
         // Machines that were made for another cluster may be in use by a run of that one.
         let mut names: Vec<String> = job.members.iter().filter_map(Member::lock).collect();
         names.sort();
         names.dedup();
         let mut others = Vec::new();
         for name in names.iter().filter(|name| *name != task.subject.lock()) {
-            match self.lock(task, name).await {
-                Ok(lock) => others.push(lock),
-                Err(failure) => return (Outcome::Failed(failure), Vec::new()),
-            }
+            others.push(self.lock(task, name).await?);
         }
         let preparing = async {
             review_shared_data(&job).await?;
             claim_host_ports_if_needed(&job).await
         };
-        if let Err(failure) = preparing.boxed().await {
-            return (Outcome::Failed(failure), Vec::new());
-        }
-        with_forwards(&job, Executor::new(job.clone()).run().boxed()).await
+        preparing.boxed().await?;
+        Ok(with_forwards(&job, Executor::new(job.clone()).run().boxed()).await)
     }
 
     /// The lock `name` for a task; tasks of one run share it.
