@@ -79,44 +79,6 @@ impl Own {
     }
 }
 
-impl Made {
-    fn new(
-        names: &Names,
-        cluster: Option<&Cluster>,
-        peers: &Peers,
-        own: Option<&Own>,
-        outputs: &Outputs,
-        facts_of: &dyn Fn(&Peer) -> Value,
-    ) -> Self {
-        let mut engine = Handlebars::new();
-        engine.set_strict_mode(true);
-        engine.register_escape_fn(handlebars::no_escape);
-        engine.register_helper(SHOW_OUTPUT, Box::new(show_output));
-        let mut facts = Map::new();
-        let shared = outputs.shared(own.map(|it| it.suite.as_str()));
-        facts.insert(OUTPUTS.into(), Value::Object(shared));
-        if let Some(cluster) = cluster {
-            facts.insert("peers".into(), members(names, peers, facts_of));
-            let all = json!({
-                "name": cluster.name, "platform": cluster.platform, "multisuite": cluster.multisuite
-            });
-            facts.insert("cluster".into(), all);
-            facts.insert("platform".into(), json!({"name": cluster.platform}));
-        }
-        if let Some(own) = own {
-            facts.insert("instance".into(), facts_of(&own.peer));
-            facts.insert("member".into(), facts_of(&own.peer));
-            facts.insert("suite".into(), json!({"name": own.suite}));
-            facts.insert("platform".into(), json!({"name": own.platform}));
-        }
-        Self {
-            engine,
-            facts: Context::from(Value::Object(facts)),
-            living: peers.0.iter().map(|peer| peer.suite.clone()).collect(),
-        }
-    }
-}
-
 impl Expressions {
     /// With the living members, and what is known of the member that the value belongs to.
     pub fn new(
@@ -181,9 +143,36 @@ impl Expressions {
             }
             facts
         };
-        let (cluster, own) = (self.cluster.as_deref(), self.own.as_ref());
-        let names = &self.names;
-        Made::new(names, cluster, &self.peers, own, &self.outputs, &with_ports)
+        let mut engine = Handlebars::new();
+        engine.set_strict_mode(true);
+        engine.register_escape_fn(handlebars::no_escape);
+        engine.register_helper(SHOW_OUTPUT, Box::new(show_output));
+        let mut facts = Map::new();
+        let own_suite = self.own.as_ref().map(|own| own.suite.as_str());
+        let shared = self.outputs.shared(own_suite);
+        facts.insert(OUTPUTS.into(), Value::Object(shared));
+        if let Some(cluster) = &self.cluster {
+            facts.insert(
+                "peers".into(),
+                members(&self.names, &self.peers, &with_ports),
+            );
+            let all = json!({
+                "name": cluster.name, "platform": cluster.platform, "multisuite": cluster.multisuite
+            });
+            facts.insert("cluster".into(), all);
+            facts.insert("platform".into(), json!({"name": cluster.platform}));
+        }
+        if let Some(own) = &self.own {
+            facts.insert("instance".into(), with_ports(&own.peer));
+            facts.insert("member".into(), with_ports(&own.peer));
+            facts.insert("suite".into(), json!({"name": own.suite}));
+            facts.insert("platform".into(), json!({"name": own.platform}));
+        }
+        Made {
+            engine,
+            facts: Context::from(Value::Object(facts)),
+            living: self.peers.0.iter().map(|peer| peer.suite.clone()).collect(),
+        }
     }
 
     /// The text of a step with its expressions replaced. `at` is where it is written.
