@@ -76,6 +76,12 @@ impl Broken {
         self.instances().any(|it| it == instance)
     }
 
+    /// The index of the first group that has `instance`.
+    pub(crate) fn group_of(&self, instance: &str) -> Option<usize> {
+        let mut groups = self.groups.iter();
+        groups.position(|group| group.iter().any(|name| name == instance))
+    }
+
     /// Whether it stays in force when its members are destroyed.
     pub(crate) fn outlives_members(&self) -> bool {
         self.fault.impact == Impact::At(Site::Workstation)

@@ -142,13 +142,7 @@ fn peer_filter(
     address: IpAddr,
 ) -> Option<SidedFilter> {
     let make_filter = effect.peer_filter.as_ref()?;
-    let side = |name: &str| {
-        fault
-            .groups
-            .iter()
-            .position(|group| group.iter().any(|it| it == name))
-    };
-    let sides = || side(peer).zip(side(instance));
+    let sides = || fault.group_of(peer).zip(fault.group_of(instance));
     let sides = match effect.peers {
         PeerSet::All => None,
         PeerSet::OtherGroups => Some(sides().filter(|(from, to)| from != to)?),

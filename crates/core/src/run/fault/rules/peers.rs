@@ -188,13 +188,7 @@ impl Network<'_> {
 
     /// Whether a fault acts on the packets that one host sends to another.
     fn hits(&self, (effect, fault): &(LinkEffect, &LedgerEntry), from: usize, to: usize) -> bool {
-        let [from, to] = [from, to].map(|host| {
-            let name = self.hosts[host].name;
-            fault
-                .groups
-                .iter()
-                .position(|group| group.iter().any(|it| it == name))
-        });
+        let [from, to] = [from, to].map(|host| fault.group_of(self.hosts[host].name));
         match effect.peers {
             PeerSet::All => from.is_some(),
             PeerSet::OtherGroups => from.is_some() && to.is_some() && from != to,
