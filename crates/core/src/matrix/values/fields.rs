@@ -56,6 +56,10 @@ impl<'a, 'p> Fields<'a, 'p> {
             .find(|key| key.name == name)
     }
 
+    pub fn is_declared(&self, key: &str) -> bool {
+        self.declaration(key).is_some()
+    }
+
     /// The keys that are declared for the map at `key`.
     pub fn inner_keys(&self, key: &str) -> &'static [Key] {
         self.declaration(key)
@@ -71,7 +75,7 @@ impl<'a, 'p> Fields<'a, 'p> {
 
     /// The value of `key`. In tests it panics if the key is not declared, whether or not it is given.
     pub fn take(&mut self, key: &'static str) -> Option<&'a Node> {
-        debug_assert!(self.declaration(key).is_some(), "`{key}` is not declared");
+        debug_assert!(self.is_declared(key), "`{key}` is not declared");
         self.skip(key);
         self.map.get(key).map(|entry| &entry.node)
     }

@@ -14,6 +14,53 @@ use crate::step::*;
 /// Longest body that is looked at, in bytes.
 const LONGEST: usize = 1 << 20;
 
+/// The key `http` of a wait or a heartbeat. `url` and `body` may hold expressions.
+#[derive(Clone, Serialize)]
+pub(crate) struct HttpCheck {
+    pub url: String,
+    pub method: String,
+    /// Without it, any status below 400 passes.
+    pub status: Option<u16>,
+    /// A regular expression that the body must match.
+    pub body: Option<String>,
+    pub trust: Trust,
+}
+
+impl HttpCheck {
+    pub fn read(fields: &mut Fields<'_, '_>) -> Option<Self> {
+        if fields.take("http")?.as_map().is_none() {
+            return Some(Self {
+                url: fields.text("http")?,
+                method: "GET".into(),
+                status: None,
+                body: None,
+                trust: Trust::default(),
+            });
+        }
+        let mut inner = fields.inner("http")?;
+        let url = inner.text("url");
+        let method = inner.is_declared("method").then(|| inner.text("method"));
+        let status = inner.number("status");
+        let body = inner.pattern("body");
+        let trust = Trust::read(&mut inner);
+        inner.finish("`http`");
+        Some(Self {
+            url: url?,
+            method: method.flatten().as_deref().unwrap_or("GET").to_uppercase(),
+            status,
+            body,
+            trust,
+        })
+    }
+
+    pub fn texts(&self) -> Vec<&str> {
+        [self.url.as_str()]
+            .into_iter()
+            .chain(self.body.as_deref())
+            .collect()
+    }
+}
+
 /// What a server answered.
 #[derive(Debug)]
 pub(crate) struct Answer {
@@ -60,12 +107,12 @@ impl Question {
             .map_err(|error| Error::config("/http", format!("{:?}: {error}", self.path)))
     }
 
-    /// A GET for `url`. Without TLS, the header `Host` names the host of `target`.
-    pub fn get(
+    /// The request of `check` for its expanded `url`. Without TLS, the header `Host` names the host of `target`.
+    pub fn new(
         cx: StepContext<'_>,
         url: &RequestUrl,
         target: &dialer::Target,
-        trust: &Trust,
+        check: &HttpCheck,
     ) -> Result<Self, Failure> {
         let server_name = url.host.as_deref().filter(|_| url.is_secure);
         let mut host = dialer::bracket_ipv6(server_name.unwrap_or(target.host_name()));
@@ -73,7 +120,7 @@ impl Question {
             host = format!("{host}:{}", url.port);
         }
         Ok(Self {
-            method: "GET".into(),
+            method: check.method.clone(),
             host,
             path: url.path.clone(),
             authorization: url
@@ -81,7 +128,7 @@ impl Question {
                 .as_ref()
                 .map(|credentials| format!("Basic {}", BASE64_STANDARD.encode(credentials))),
             encryption: server_name
-                .map(|name| Encryption::new(cx, name, trust))
+                .map(|name| Encryption::new(cx, name, &check.trust))
                 .transpose()?,
         })
     }

@@ -22,7 +22,7 @@ steps! {
     step exec::Exec;
     step run::Run;
     step wait::Wait;
-    step heartbeat::HeartbeatStep;
+    step heartbeat::Heartbeat;
     step probe::ProbeStep;
     step sweep::SweepStep;
     step workload::WorkloadStep;

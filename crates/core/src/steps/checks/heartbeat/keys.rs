@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::step::*;
-use crate::steps::checks::http::{HTTP_BODY, HTTP_STATUS};
-use crate::steps::checks::https::{CA_FILE, INSECURE, Trust};
+use crate::steps::checks::http::{HTTP_BODY, HTTP_STATUS, HttpCheck};
+use crate::steps::checks::https::{CA_FILE, INSECURE};
 use crate::verdict::rules::heartbeat::Limits;
 
 pub(super) const KEYS: &[Key] = keys! {
@@ -68,28 +68,15 @@ pub(crate) struct Heartbeat {
 /// A question. Texts may hold expressions.
 #[derive(Serialize, Clone)]
 pub(crate) enum Probe {
-    /// A request that must be answered with a status below 400, or with `status` and `body` where
-    /// given.
-    Http {
-        url: String,
-        /// GET, HEAD, POST, …
-        method: String,
-        /// The status asked for.
-        status: Option<u16>,
-        /// The body matches this regular expression.
-        body: Option<String>,
-    },
+    Http(HttpCheck),
     /// A connection to `HOST:PORT`.
     Tcp(String),
     /// A command that must exit with 0.
     Exec(String),
 }
 
-pub(super) fn read_heartbeat(
-    fields: &mut Fields<'_, '_>,
-    trust: &mut Trust,
-) -> Result<Heartbeat, Incomplete> {
-    let probe = read_probe(fields, trust)?;
+pub(super) fn read_heartbeat(fields: &mut Fields<'_, '_>) -> Result<Heartbeat, Incomplete> {
+    let probe = read_probe(fields)?;
     let every = fields.duration("every").unwrap_or(Duration::from_secs(1));
     if every < Duration::from_micros(100) {
         return Err(incomplete(
@@ -125,13 +112,13 @@ pub(super) fn read_heartbeat(
     })
 }
 
-fn read_probe(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Result<Probe, Incomplete> {
+fn read_probe(fields: &mut Fields<'_, '_>) -> Result<Probe, Incomplete> {
     let given: Vec<_> = PROBES
         .into_iter()
         .filter(|key| fields.take(key).is_some())
         .collect();
     let probe = match given.as_slice() {
-        ["http"] => read_http(fields, trust),
+        ["http"] => HttpCheck::read(fields).map(Probe::Http),
         ["tcp"] => fields.text("tcp").map(Probe::Tcp),
         [key @ ("exec" | "command")] => fields.command(key).map(Probe::Exec),
         _ => None,
@@ -141,29 +128,5 @@ fn read_probe(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Result<Probe, I
             "a heartbeat asks one question",
             "give one of `http: URL`, `tcp: HOST:PORT`, `exec: COMMAND`",
         )
-    })
-}
-
-fn read_http(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Option<Probe> {
-    if fields.take("http")?.as_map().is_none() {
-        return Some(Probe::Http {
-            url: fields.text("http")?,
-            method: "GET".into(),
-            status: None,
-            body: None,
-        });
-    }
-    let mut inner = fields.inner("http")?;
-    let url = inner.text("url");
-    let method = inner.text("method");
-    let status = inner.number("status");
-    let body = inner.pattern("body");
-    *trust = Trust::read(&mut inner);
-    inner.finish("`http`");
-    Some(Probe::Http {
-        url: url?,
-        method: method.map_or_else(|| "GET".into(), |it| it.to_uppercase()),
-        status,
-        body,
     })
 }

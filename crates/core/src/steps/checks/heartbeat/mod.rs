@@ -10,6 +10,7 @@ mod relay;
 mod restart;
 mod send;
 
+pub(super) use self::keys::Heartbeat;
 pub(super) use asker::Http;
 pub use asker::asker_main;
 pub(super) use record::{OFTEN, RECHECK, Record, has_spare_time};
@@ -17,9 +18,8 @@ pub(super) use send::ask_once;
 
 use banquet_sdk::wording::time;
 
-use self::keys::{Heartbeat, Probe};
-use super::http::find_target;
-use super::https::Trust;
+use self::keys::Probe;
+use super::http::{HttpCheck, find_target};
 use crate::plan::url::RequestUrl;
 use crate::step::*;
 use crate::timeline::{Availability, Observed};
@@ -27,13 +27,7 @@ use crate::verdict::rules::heartbeat::{claimed_outage, demands, find_blind_stall
 use crate::verdict::rules::stalls::undecided;
 use crate::verdict::rules::statistics::Statistics;
 
-#[derive(Serialize)]
-pub(crate) struct HeartbeatStep {
-    pub beat: Heartbeat,
-    pub trust: Trust,
-}
-
-impl Declare for HeartbeatStep {
+impl Declare for Heartbeat {
     const FORM: Form = Form {
         meaning: "Sends requests at fixed moments, and counts the lost ones. In `during`, it \
                   ends with the steps; elsewhere it needs a `count` or a `timeout`.",
@@ -54,8 +48,7 @@ impl Declare for HeartbeatStep {
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
         draft.from = fields.text("from");
-        let mut trust = Trust::default();
-        let beat = keys::read_heartbeat(fields, &mut trust)?;
+        let beat = keys::read_heartbeat(fields)?;
         if beat.count.is_none() {
             if !draft.is_beside && draft.options.timeout.is_none() {
                 return Err(incomplete(
@@ -65,58 +58,55 @@ impl Declare for HeartbeatStep {
             }
             draft.remove_common_limit();
         }
-        Ok(Self { beat, trust })
+        Ok(beat)
     }
 }
 
-impl Describe for HeartbeatStep {
+impl Describe for Heartbeat {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
-        match &self.beat.probe {
+        match &self.probe {
             _ if title == TitleUse::Display => String::new(),
-            Probe::Http { url, .. } | Probe::Tcp(url) => url.clone(),
+            Probe::Http(HttpCheck { url, .. }) | Probe::Tcp(url) => url.clone(),
             Probe::Exec(command) => title.shorten(command),
         }
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        let (step, beat) = (planned.step, &self.beat);
-        let request = match &beat.probe {
-            Probe::Http { url, method, .. } => format!("{method} {url}"),
+        let request = match &self.probe {
+            Probe::Http(HttpCheck { url, method, .. }) => format!("{method} {url}"),
             Probe::Tcp(target) => format!("tcp {target}"),
             Probe::Exec(command) => format!("`{command}`"),
         };
-        let from = step.suite.as_deref().unwrap_or("the workstation");
-        let mut text = format!("{request} from {from}, every {}", time(beat.every));
-        match beat.count {
+        let from = planned.step.suite.as_deref().unwrap_or("the workstation");
+        let mut text = format!("{request} from {from}, every {}", time(self.every));
+        match self.count {
             Some(count) => text += &format!(", {count} times"),
             None => text += ", until the steps end",
         }
-        match (beat.limits.allow_failures, beat.limits.max_outage) {
+        match (self.limits.allow_failures, self.limits.max_outage) {
             (None, Some(_)) => {}
             (allowed, _) => text += &format!(", at most {} lost", allowed.unwrap_or(0)),
         }
-        if let Some(outage) = beat.limits.max_outage {
+        if let Some(outage) = self.limits.max_outage {
             text += &format!(", no outage above {}", time(outage));
         }
-        if let Some(latency) = beat.limits.max_latency {
+        if let Some(latency) = self.limits.max_latency {
             text += &format!(", p99 at most {}", time(latency));
         }
         vec![text]
     }
 
     fn expression_texts(&self) -> Vec<&str> {
-        match &self.beat.probe {
+        match &self.probe {
             Probe::Exec(text) | Probe::Tcp(text) => vec![text],
-            Probe::Http { url, body, .. } => {
-                [url.as_str()].into_iter().chain(body.as_deref()).collect()
-            }
+            Probe::Http(check) => check.texts(),
         }
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        match &self.beat.probe {
-            Probe::Http { url, .. } => {
-                let parsed = self.trust.require_url(url, requirements);
+        match &self.probe {
+            Probe::Http(HttpCheck { url, trust, .. }) => {
+                let parsed = trust.require_url(url, requirements);
                 if requirements.member.is_none()
                     && parsed.is_some_and(|parsed| parsed.host.is_none())
                 {
@@ -139,36 +129,34 @@ impl Describe for HeartbeatStep {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        match &self.beat.probe {
+        match &self.probe {
             Probe::Exec(line) => Some(UserCommand {
                 follows_members: true,
                 ..UserCommand::new(line)
             }),
-            Probe::Http { .. } | Probe::Tcp(_) => None,
+            Probe::Http(_) | Probe::Tcp(_) => None,
         }
     }
 
     fn request(&self) -> Option<Request<'_>> {
-        match &self.beat.probe {
-            Probe::Http { url, .. } | Probe::Tcp(url) => Some(Request::Url(url)),
+        match &self.probe {
+            Probe::Http(HttpCheck { url, .. }) | Probe::Tcp(url) => Some(Request::Url(url)),
             Probe::Exec(_) => None,
         }
     }
 }
 
 #[async_trait]
-impl Execute for HeartbeatStep {
+impl Execute for Heartbeat {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
-        let (beat, scope, evidence) = (&self.beat, cx.scope, cx.evidence());
+        let scope = cx.scope;
+        let evidence = cx.evidence();
         let statistics =
-            Statistics::new(clock::micros(beat.every)).with_max_outage(beat.limits.max_outage);
+            Statistics::new(clock::micros(self.every)).with_max_outage(self.limits.max_outage);
         let mut record = Record::new(cx, statistics);
         let (began, outer) = (record.began, scope.enough.clone().unwrap_or_default());
         let mut sent = scope
-            .limit(
-                &cx.step.text,
-                send::ask_until_end(cx, beat, &self.trust, &mut record),
-            )
+            .limit(&cx.step.text, send::ask_until_end(cx, self, &mut record))
             .await;
         if record.statistics.lost() > 0 {
             sent = cx.cluster().check_infrastructure().await.and(sent);
@@ -205,33 +193,34 @@ impl Execute for HeartbeatStep {
     }
 
     fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
-        let target = match &self.beat.probe {
-            Probe::Http { url, .. } => find_target(cx, url),
+        let target = match &self.probe {
+            Probe::Http(check) => find_target(cx, &check.url),
             Probe::Tcp(address) => find_target(cx, &format!("http://{address}")),
             Probe::Exec(_) => None,
         };
         Viewpoint {
             target,
-            only_connects: matches!(self.beat.probe, Probe::Tcp(_)),
+            only_connects: matches!(self.probe, Probe::Tcp(_)),
             ..cx.own_viewpoint()
         }
     }
 }
 
-impl HeartbeatStep {
+impl Heartbeat {
     /// Applies the limits, and records what the verdict must know about a pass.
     fn judge(&self, record: &Record<'_>, is_back: bool) -> Result<(), Failure> {
-        let (beat, statistics, evidence) = (&self.beat, &record.statistics, record.evidence);
+        let statistics = &record.statistics;
+        let evidence = record.evidence;
         let around = evidence.circumstances(record.began);
         demands(
-            &beat.limits,
+            &self.limits,
             statistics,
             &evidence.disturbances(record.began),
             &around.stalls,
             is_back,
         )?;
-        let unsteady = find_unsteady(&beat.limits, statistics, &around);
-        let blind = find_blind_stalls(&beat.limits, statistics, &around);
+        let unsteady = find_unsteady(&self.limits, statistics, &around);
+        let blind = find_blind_stalls(&self.limits, statistics, &around);
         let unobserved = blind.iter().map(|it| it.length()).sum();
         let hit_an_outage = statistics.outages().iter().any(|it| it.touches(&blind));
         if unsteady.is_none() && (hit_an_outage || evidence.was_fault_in_force(&blind)) {
@@ -240,8 +229,8 @@ impl HeartbeatStep {
         evidence.record(Observed::Availability(Box::new(Availability {
             began: record.began,
             requests: statistics.sent(),
-            interval: clock::micros(beat.every),
-            max_outage: claimed_outage(&beat.limits),
+            interval: clock::micros(self.every),
+            max_outage: claimed_outage(&self.limits),
             has_changes: !around.changes.is_empty(),
             unobserved,
             unsteady,

@@ -19,14 +19,12 @@ use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target
 use crate::step::probe::Seen;
 use crate::step::*;
 use crate::steps::checks::http::{self, Question};
-use crate::steps::checks::https::Trust;
 
 /// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is
 /// lost, or losses recur, it goes on until the service is back or cannot pass any more.
 pub(super) async fn ask_until_end(
     cx: StepContext<'_>,
     beat: &Heartbeat,
-    trust: &Trust,
     record: &mut Record<'_>,
 ) -> Result<(), Failure> {
     let StepContext { step, scope, .. } = cx;
@@ -51,7 +49,7 @@ pub(super) async fn ask_until_end(
     tokio::select! {
         biased;
         () = signal_end => {}
-        asked = asked(cx.within(&inner), beat, trust, record) => asked?,
+        asked = asked(cx.within(&inner), beat, record) => asked?,
     }
     let statistics = &record.statistics;
     let is_down = statistics.is_last_lost()
@@ -69,7 +67,6 @@ pub(super) async fn ask_until_end(
             count: None,
             ..beat.clone()
         },
-        trust,
         record,
     )
     .await
@@ -123,13 +120,12 @@ pub(crate) async fn ask_once(
 async fn asked(
     cx: StepContext<'_>,
     beat: &Heartbeat,
-    trust: &Trust,
     record: &mut Record<'_>,
 ) -> Result<(), Failure> {
     let (scope, from) = (cx.scope, cx.member());
     let mut next = Some(Period::new(beat.clone(), record, scope));
     let dialer = cx.dialer();
-    let mut request = expand_probe(cx, beat, trust)?;
+    let mut request = expand_probe(cx, beat)?;
     let destination = match request {
         Request::Command(_) => Destination::any_member(),
         Request::Network(..) => Destination::default(),
@@ -144,7 +140,7 @@ async fn asked(
         }
         next = period.next(record, scope);
         // Expressions fail while a member that they name is destroyed.
-        request = expand_probe(cx, beat, trust).unwrap_or(request);
+        request = expand_probe(cx, beat).unwrap_or(request);
     }
     Ok(())
 }
@@ -162,7 +158,7 @@ enum Request {
     Network(Target, Option<Box<Http>>),
 }
 
-fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat, trust: &Trust) -> Result<Request, Failure> {
+fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat) -> Result<Request, Failure> {
     let text = |text: &str| cx.expand(text);
     let (target, http) = match &beat.probe {
         Probe::Exec(line) => {
@@ -170,25 +166,17 @@ fn expand_probe(cx: StepContext<'_>, beat: &Heartbeat, trust: &Trust) -> Result<
             return Ok(Request::Command(line));
         }
         Probe::Tcp(target) => (parse_target(&format!("http://{}", text(target)?))?, None),
-        Probe::Http {
-            url,
-            method,
-            status,
-            body,
-        } => {
-            let url = parse_url(&text(url)?)?;
+        Probe::Http(check) => {
+            let url = parse_url(&text(&check.url)?)?;
             let target = Target::from(&url);
-            let question = Question {
-                method: method.clone(),
-                ..Question::get(cx, &url, &target, trust)?
-            };
-            let body = body.as_deref().map(text).transpose()?;
+            let question = Question::new(cx, &url, &target, check)?;
+            let body = check.body.as_deref().map(text).transpose()?;
             if let Some(body) = &body {
                 http::pattern_of_step(body, cx.step)?;
             }
             let http = Http {
                 question,
-                status: *status,
+                status: check.status,
                 body,
             };
             (target, Some(Box::new(http)))

@@ -1,7 +1,7 @@
 //! Reads and describes the condition of a `wait`.
 
 use crate::step::*;
-use crate::steps::checks::https::Trust;
+use crate::steps::checks::http::HttpCheck;
 
 pub(super) const CONDITIONS: &[&str] = &[
     "port",
@@ -19,15 +19,8 @@ pub(super) const CONDITIONS: &[&str] = &[
 pub(crate) enum Condition {
     /// The member accepts connections on this port.
     Port(u16),
-    /// A GET answers with a status below 400, or with `status` and `body` where given.
-    Http {
-        /// URL, or a path of the member (`/health`, `:8080/health`); may hold expressions.
-        url: String,
-        /// The status asked for.
-        status: Option<u16>,
-        /// The body matches this regular expression.
-        body: Option<String>,
-    },
+    /// Its URL can be a path of the member: `/health`, `:8080/health`.
+    Http(HttpCheck),
     /// This command exits with 0 on the member; may hold expressions. Empty: the health check of a
     /// service.
     Command(String),
@@ -60,7 +53,7 @@ pub(crate) enum Goal {
 pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {
     match condition {
         Condition::Port(port) => format!("port {port}"),
-        Condition::Http { url, .. } => format!("http {url}"),
+        Condition::Http(check) => format!("http {}", check.url),
         Condition::Command(command) if command.is_empty() => match goal {
             Goal::Healthy => "until healthy".into(),
             Goal::Ports => "ports".into(),
@@ -86,7 +79,6 @@ pub(super) fn read_goal(fields: &mut Fields<'_, '_>) -> Goal {
 pub(super) fn read_condition(
     suite: &str,
     fields: &mut Fields<'_, '_>,
-    trust: &mut Trust,
 ) -> Result<Condition, Incomplete> {
     let given: Vec<_> = CONDITIONS
         .iter()
@@ -111,7 +103,7 @@ pub(super) fn read_condition(
         "port" => fields.port("port").map(Condition::Port),
         "command" => fields.command("command").map(Condition::Command),
         "file" => fields.text("file").map(Condition::File),
-        "http" => read_http(fields, trust),
+        "http" => HttpCheck::read(fields).map(Condition::Http),
         "exit_code" => Some(Condition::Command(String::new())),
         "ports"
             if fields.take(one).is_some_and(|node| {
@@ -142,27 +134,6 @@ pub(super) fn read_condition(
             format!("`{one}` is incomplete"),
             format!("write `{one}: {{…}}` with {needed}"),
         )
-    })
-}
-
-fn read_http(fields: &mut Fields<'_, '_>, trust: &mut Trust) -> Option<Condition> {
-    if fields.take("http")?.as_map().is_none() {
-        return Some(Condition::Http {
-            url: fields.text("http")?,
-            status: None,
-            body: None,
-        });
-    }
-    let mut inner = fields.inner("http")?;
-    let url = inner.text("url");
-    let status = inner.number("status");
-    let body = inner.pattern("body");
-    *trust = Trust::read(&mut inner);
-    inner.finish("`http`");
-    Some(Condition::Http {
-        url: url?,
-        status,
-        body,
     })
 }
 

@@ -12,8 +12,8 @@ use std::time::Duration;
 use banquet_sdk::wording::time;
 
 use self::condition::{CONDITIONS, Condition, Goal, describe_condition, read_condition, read_goal};
-use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
-use super::https::{CA_FILE, INSECURE, Trust};
+use super::http::{HTTP_BODY, HTTP_STATUS, HttpCheck, find_target};
+use super::https::{CA_FILE, INSECURE};
 use crate::step::*;
 use crate::verdict::rules::stalls;
 
@@ -23,7 +23,6 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) struct Wait {
     condition: Condition,
     goal: Goal,
-    trust: Trust,
     interval: Duration,
 }
 
@@ -89,11 +88,9 @@ impl Declare for Wait {
                 ));
             }
         }
-        let mut trust = Trust::default();
         Ok(Self {
-            condition: read_condition(draft.operand, fields, &mut trust)?,
+            condition: read_condition(draft.operand, fields)?,
             goal: read_goal(fields),
-            trust,
             interval: fields
                 .span("interval")
                 .unwrap_or(Duration::from_millis(500)),
@@ -120,17 +117,15 @@ impl Describe for Wait {
     fn expression_texts(&self) -> Vec<&str> {
         match &self.condition {
             Condition::Port(_) => Vec::new(),
-            Condition::Http { url, body, .. } => {
-                [url.as_str()].into_iter().chain(body.as_deref()).collect()
-            }
+            Condition::Http(check) => check.texts(),
             Condition::Command(text) | Condition::File(text) => vec![text],
             Condition::Log { file, matches } => vec![file, matches],
         }
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        if let Condition::Http { url, .. } = &self.condition {
-            self.trust.require_url(url, requirements);
+        if let Condition::Http(check) = &self.condition {
+            check.trust.require_url(&check.url, requirements);
         }
         if self.condition.is_of_service()
             && let Some((step, member)) = requirements.step.zip(requirements.member)
@@ -153,17 +148,17 @@ impl Describe for Wait {
     fn request(&self) -> Option<Request<'_>> {
         match &self.condition {
             Condition::Port(port) => Some(Request::OwnPort(*port)),
-            Condition::Http { url, .. } if url.starts_with([':', '/']) => {
+            Condition::Http(HttpCheck { url, .. }) if url.starts_with([':', '/']) => {
                 Some(Request::OwnUrl(url))
             }
-            Condition::Http { url, .. } => Some(Request::Url(url)),
+            Condition::Http(HttpCheck { url, .. }) => Some(Request::Url(url)),
             _ => None,
         }
     }
 
     fn question(&self, _: Option<&Instance>) -> String {
         match &self.condition {
-            Condition::Command(text) | Condition::Http { url: text, .. } => text.clone(),
+            Condition::Command(text) | Condition::Http(HttpCheck { url: text, .. }) => text.clone(),
             _ => String::new(),
         }
     }
@@ -195,7 +190,7 @@ impl Wait {
             ))
             .await
         } else {
-            poll::wait(cx, &self.condition, &self.trust, self.interval).await
+            poll::wait(cx, &self.condition, self.interval).await
         }
     }
 
@@ -252,7 +247,7 @@ impl Execute for Wait {
                 only_connects: true,
                 ..own
             },
-            Condition::Http { url, .. } => Viewpoint {
+            Condition::Http(HttpCheck { url, .. }) => Viewpoint {
                 target: find_target(cx, url),
                 ..own
             },

@@ -15,7 +15,6 @@ use crate::step::probe::{Seen, last_line};
 use crate::step::*;
 use crate::steps::checks::heartbeat::{Http, ask_once};
 use crate::steps::checks::http::{self, Question, check_answer};
-use crate::steps::checks::https::Trust;
 
 /// The time for the first look. It doubles after each look that gets no answer: the machine may be
 /// slow, and not stuck.
@@ -29,13 +28,12 @@ const POWER_PAUSE: Duration = Duration::from_millis(50);
 pub(crate) async fn wait(
     cx: StepContext<'_>,
     condition: &Condition,
-    trust: &Trust,
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
     wait_until_on(cx, machine).await?;
     let addresses = cx.dialer().snapshot_addresses();
-    let wanted = Wanted::new(cx, machine, condition, trust).await?;
+    let wanted = Wanted::new(cx, machine, condition).await?;
     let connecting = scope
         .limit(
             &step.text,
@@ -64,7 +62,6 @@ pub(crate) async fn wait(
         cx,
         machine,
         condition,
-        trust,
         link,
         wanted,
         addresses,
@@ -142,7 +139,6 @@ impl Wanted {
         cx: StepContext<'_>,
         machine: &Machine<'_>,
         condition: &Condition,
-        trust: &Trust,
     ) -> Result<Self, Failure> {
         let (StepContext { step, scope, .. }, member) = (cx, machine.member);
         let text = |text: &str| cx.expand(text);
@@ -152,18 +148,18 @@ impl Wanted {
         };
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
-            Condition::Http { url, status, body } => {
-                let url = parse_url(&text(url)?)?;
+            Condition::Http(check) => {
+                let url = parse_url(&text(&check.url)?)?;
                 let target = Target::from(&url).seen_by(&member.peer());
                 Self::Http {
-                    question: Box::new(Question::get(cx, &url, &target, trust)?),
+                    question: Box::new(Question::new(cx, &url, &target, check)?),
                     host: cx
                         .dialer()
                         .classify_host(member, &machine.work, &target, scope)
                         .await?,
                     target,
-                    status: *status,
-                    body: body.as_deref().map(pattern).transpose()?,
+                    status: check.status,
+                    body: check.body.as_deref().map(pattern).transpose()?,
                 }
             }
             Condition::Command(command) => {
@@ -201,7 +197,6 @@ struct Waiter<'a> {
     cx: StepContext<'a>,
     machine: &'a Machine<'a>,
     condition: &'a Condition,
-    trust: &'a Trust,
     link: Link<'a>,
     wanted: Wanted,
     /// The addresses with which `wanted` was expanded.
@@ -302,7 +297,7 @@ impl Waiter<'_> {
             self.addresses = addresses;
             return;
         }
-        let wanted = Wanted::new(self.cx, self.machine, self.condition, self.trust);
+        let wanted = Wanted::new(self.cx, self.machine, self.condition);
         // Expressions fail while a member that they name is destroyed.
         if let Ok(wanted) = wanted.await {
             (self.wanted, self.addresses) = (wanted, addresses);
