@@ -360,7 +360,7 @@ fn a_cluster_has_its_members_in_the_order_of_its_steps() {
         panic!("not two steps");
     };
     let keys = wait.behavior().to_json();
-    assert_eq!(keys["condition"], json!({"Port": 80}));
+    assert_eq!(keys["condition"], json!({"Machine": {"Port": 80}}));
     assert_eq!(keys["interval"], json!(Duration::from_millis(500)));
     assert_eq!(wait.options.timeout, Some(Duration::from_secs(60)));
     assert_eq!(

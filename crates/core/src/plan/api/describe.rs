@@ -46,7 +46,7 @@ pub(crate) trait Describe: Send + Sync {
 
     /// For the verdict, which must not see the text.
     fn has_command(&self) -> bool {
-        self.command().is_some_and(|it| !it.line.is_empty())
+        self.command().is_some()
     }
 
     /// The shell command whose exit code decides its result.

@@ -14,65 +14,62 @@ pub(super) const CONDITIONS: &[&str] = &[
     "exit_code",
 ];
 
-/// What `wait` waits for.
+/// What `wait` waits for. Its texts may hold expressions.
 #[derive(Serialize)]
 pub(crate) enum Condition {
+    Machine(Probe),
+    Service(Goal),
+}
+
+/// A condition that any machine can have.
+#[derive(Serialize)]
+pub(crate) enum Probe {
     /// The member accepts connections on this port.
     Port(u16),
     /// Its URL can be a path of the member: `/health`, `:8080/health`.
     Http(HttpCheck),
-    /// This command exits with 0 on the member; may hold expressions. Empty: the health check of a
-    /// service.
+    /// This command exits with 0 on the member.
     Command(String),
-    /// This file exists on the member; may hold expressions.
+    /// This file exists on the member.
     File(String),
     /// A line of this file on the member matches.
-    Log {
-        /// Path on the member; may hold expressions. Empty: the output of a service.
-        file: String,
-        matches: String,
-    },
+    Log { file: String, matches: String },
 }
 
-impl Condition {
-    /// Whether it asks for the health or the output of a service.
-    pub fn is_of_service(&self) -> bool {
-        matches!(self, Self::Command(text) | Self::Log { file: text, .. } if text.is_empty())
-    }
-}
-
-/// Refines the condition for the health of a service.
-#[derive(Clone, Copy, PartialEq, Serialize)]
-#[serde(rename_all = "snake_case")]
+/// A condition that only a service can have.
+#[derive(Serialize)]
 pub(crate) enum Goal {
     Healthy,
     Ports,
     ExitCode(u8),
+    /// A line of its output matches this regular expression.
+    Output(String),
 }
 
-pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {
-    match condition {
-        Condition::Port(port) => format!("port {port}"),
-        Condition::Http(check) => format!("http {}", check.url),
-        Condition::Command(command) if command.is_empty() => match goal {
-            Goal::Healthy => "until healthy".into(),
-            Goal::Ports => "ports".into(),
-            Goal::ExitCode(code) => format!("until it exits with {code}"),
-        },
-        Condition::Log { file, matches } if file.is_empty() => {
-            format!("a line of its output that matches /{matches}/")
+impl Condition {
+    pub fn probe(&self) -> Option<&Probe> {
+        match self {
+            Self::Machine(probe) => Some(probe),
+            Self::Service(_) => None,
         }
-        Condition::Command(command) => format!("command `{command}`"),
-        Condition::File(file) => format!("file {file}"),
-        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
     }
-}
 
-pub(super) fn read_goal(fields: &mut Fields<'_, '_>) -> Goal {
-    match fields.number("exit_code") {
-        Some(code) => Goal::ExitCode(code),
-        None if fields.flag("ports") => Goal::Ports,
-        None => Goal::Healthy,
+    pub fn describe(&self) -> String {
+        match self {
+            Self::Machine(Probe::Port(port)) => format!("port {port}"),
+            Self::Machine(Probe::Http(check)) => format!("http {}", check.url),
+            Self::Machine(Probe::Command(command)) => format!("command `{command}`"),
+            Self::Machine(Probe::File(file)) => format!("file {file}"),
+            Self::Machine(Probe::Log { file, matches }) => {
+                format!("a line of {file} that matches /{matches}/")
+            }
+            Self::Service(Goal::Healthy) => "until healthy".into(),
+            Self::Service(Goal::Ports) => "ports".into(),
+            Self::Service(Goal::ExitCode(code)) => format!("until it exits with {code}"),
+            Self::Service(Goal::Output(matches)) => {
+                format!("a line of its output that matches /{matches}/")
+            }
+        }
     }
 }
 
@@ -100,11 +97,20 @@ pub(super) fn read_condition(
         ));
     };
     let condition = match *one {
-        "port" => fields.port("port").map(Condition::Port),
-        "command" => fields.command("command").map(Condition::Command),
-        "file" => fields.text("file").map(Condition::File),
-        "http" => HttpCheck::read(fields).map(Condition::Http),
-        "exit_code" => Some(Condition::Command(String::new())),
+        "port" => fields.port(one).map(Probe::Port).map(Condition::Machine),
+        "command" => fields
+            .command(one)
+            .map(Probe::Command)
+            .map(Condition::Machine),
+        "file" => fields.text(one).map(Probe::File).map(Condition::Machine),
+        "http" => HttpCheck::read(fields)
+            .map(Probe::Http)
+            .map(Condition::Machine),
+        "exit_code" => {
+            // A wrong number has its own error.
+            let code = fields.number(one).unwrap_or_default();
+            Some(Condition::Service(Goal::ExitCode(code)))
+        }
         "ports"
             if fields.take(one).is_some_and(|node| {
                 node.as_list().is_some() || node.to_json().as_u64() > Some(1)
@@ -115,7 +121,8 @@ pub(super) fn read_condition(
                 "write `port: NUMBER`, with one step for each port",
             ));
         }
-        "healthy" | "ports" if fields.flag(one) => Some(Condition::Command(String::new())),
+        "healthy" if fields.flag(one) => Some(Condition::Service(Goal::Healthy)),
+        "ports" if fields.flag(one) => Some(Condition::Service(Goal::Ports)),
         "healthy" | "ports" => {
             return Err(incomplete(
                 format!("`{one}` must be true"),
@@ -139,20 +146,17 @@ pub(super) fn read_condition(
 
 fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
     if fields.take("log")?.as_map().is_none() {
-        return Some(Condition::Log {
-            file: String::new(),
-            matches: fields.pattern("log")?,
-        });
+        return Some(Condition::Service(Goal::Output(fields.pattern("log")?)));
     }
     let mut inner = fields.inner("log")?;
-    let file = match inner.take("file") {
-        Some(_) => inner.text("file"),
-        None => Some(String::new()),
-    };
+    let file = inner.take("file").map(|_| inner.text("file"));
     let matches = inner.pattern("matches");
     inner.finish("`log`");
-    Some(Condition::Log {
-        file: file?,
-        matches: matches?,
+    Some(match file {
+        Some(file) => Condition::Machine(Probe::Log {
+            file: file?,
+            matches: matches?,
+        }),
+        None => Condition::Service(Goal::Output(matches?)),
     })
 }

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 
-use self::condition::{CONDITIONS, Condition, Goal, describe_condition, read_condition, read_goal};
-use super::http::{HTTP_BODY, HTTP_STATUS, HttpCheck, find_target};
+use self::condition::{CONDITIONS, Condition, Goal, Probe, read_condition};
+use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
 use super::https::{CA_FILE, INSECURE};
 use crate::step::*;
 use crate::verdict::rules::stalls;
@@ -22,7 +22,6 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Serialize)]
 pub(crate) struct Wait {
     condition: Condition,
-    goal: Goal,
     interval: Duration,
 }
 
@@ -90,7 +89,6 @@ impl Declare for Wait {
         }
         Ok(Self {
             condition: read_condition(draft.operand, fields)?,
-            goal: read_goal(fields),
             interval: fields
                 .span("interval")
                 .unwrap_or(Duration::from_millis(500)),
@@ -100,34 +98,33 @@ impl Declare for Wait {
 
 impl Describe for Wait {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
-        match &self.condition {
-            Condition::Command(command) if !command.is_empty() => title.shorten(command),
-            condition => describe_condition(condition, self.goal),
+        match self.condition.probe() {
+            Some(Probe::Command(command)) => title.shorten(command),
+            _ => self.condition.describe(),
         }
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        let (condition, interval) = (
-            describe_condition(&self.condition, self.goal),
-            time(self.interval),
-        );
+        let condition = self.condition.describe();
+        let interval = time(self.interval);
         planned.describe_member(|_| format!("{condition}, asked every {interval}"))
     }
 
     fn expression_texts(&self) -> Vec<&str> {
         match &self.condition {
-            Condition::Port(_) => Vec::new(),
-            Condition::Http(check) => check.texts(),
-            Condition::Command(text) | Condition::File(text) => vec![text],
-            Condition::Log { file, matches } => vec![file, matches],
+            Condition::Machine(Probe::Http(check)) => check.texts(),
+            Condition::Machine(Probe::Log { file, matches }) => vec![file, matches],
+            Condition::Machine(Probe::Command(text) | Probe::File(text))
+            | Condition::Service(Goal::Output(text)) => vec![text],
+            Condition::Machine(Probe::Port(_)) | Condition::Service(_) => Vec::new(),
         }
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        if let Condition::Http(check) = &self.condition {
+        if let Some(Probe::Http(check)) = self.condition.probe() {
             check.trust.require_url(&check.url, requirements);
         }
-        if self.condition.is_of_service()
+        if matches!(self.condition, Condition::Service(_))
             && let Some((step, member)) = requirements.step.zip(requirements.member)
             && let Ok(driver) = requirements.registry().driver(&member.driver.name)
             && driver.services().is_none()
@@ -139,41 +136,45 @@ impl Describe for Wait {
     }
 
     fn command(&self) -> Option<UserCommand<'_>> {
-        match &self.condition {
-            Condition::Command(line) => Some(UserCommand::new(line)),
+        match self.condition.probe()? {
+            Probe::Command(line) => Some(UserCommand::new(line)),
             _ => None,
         }
     }
 
     fn request(&self) -> Option<Request<'_>> {
-        match &self.condition {
-            Condition::Port(port) => Some(Request::OwnPort(*port)),
-            Condition::Http(HttpCheck { url, .. }) if url.starts_with([':', '/']) => {
-                Some(Request::OwnUrl(url))
+        match self.condition.probe()? {
+            Probe::Port(port) => Some(Request::OwnPort(*port)),
+            Probe::Http(check) if check.url.starts_with([':', '/']) => {
+                Some(Request::OwnUrl(&check.url))
             }
-            Condition::Http(HttpCheck { url, .. }) => Some(Request::Url(url)),
+            Probe::Http(check) => Some(Request::Url(&check.url)),
             _ => None,
         }
     }
 
     fn question(&self, _: Option<&Instance>) -> String {
-        match &self.condition {
-            Condition::Command(text) | Condition::Http(HttpCheck { url: text, .. }) => text.clone(),
+        match self.condition.probe() {
+            Some(Probe::Command(line)) => line.clone(),
+            Some(Probe::Http(check)) => check.url.clone(),
             _ => String::new(),
         }
     }
 
     fn asks_driver(&self) -> bool {
-        matches!(&self.condition, Condition::Command(line) if line.is_empty())
+        matches!(
+            self.condition,
+            Condition::Service(Goal::Healthy | Goal::Ports | Goal::ExitCode(_))
+        )
     }
 
     fn awaits_exit(&self) -> bool {
-        matches!(self.goal, Goal::ExitCode(_))
+        matches!(self.condition, Condition::Service(Goal::ExitCode(_)))
     }
 
     fn awaited_log(&self) -> Option<&str> {
-        match &self.condition {
-            Condition::Log { file, .. } if !file.is_empty() => Some(file),
+        match self.condition.probe()? {
+            Probe::Log { file, .. } => Some(file),
             _ => None,
         }
     }
@@ -181,16 +182,11 @@ impl Describe for Wait {
 
 impl Wait {
     async fn wait(&self, cx: StepContext<'_>) -> Result<(), Failure> {
-        if self.condition.is_of_service() {
-            Box::pin(service::wait_for_service(
-                cx,
-                &self.condition,
-                self.goal,
-                self.interval,
-            ))
-            .await
-        } else {
-            poll::wait(cx, &self.condition, self.interval).await
+        match &self.condition {
+            Condition::Machine(probe) => poll::wait(cx, probe, self.interval).await,
+            Condition::Service(goal) => {
+                Box::pin(service::wait_for_service(cx, goal, self.interval)).await
+            }
         }
     }
 
@@ -241,14 +237,14 @@ impl Execute for Wait {
 
     fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
         let own = cx.own_viewpoint();
-        match &self.condition {
-            Condition::Port(_) => Viewpoint {
+        match self.condition.probe() {
+            Some(Probe::Port(_)) => Viewpoint {
                 target: own.observer.clone(),
                 only_connects: true,
                 ..own
             },
-            Condition::Http(HttpCheck { url, .. }) => Viewpoint {
-                target: find_target(cx, url),
+            Some(Probe::Http(check)) => Viewpoint {
+                target: find_target(cx, &check.url),
                 ..own
             },
             _ => own,

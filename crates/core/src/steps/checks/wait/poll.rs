@@ -7,7 +7,7 @@ use banquet_sdk_tools::shell::script::Host;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_or_false};
 use banquet_system::process::Collect;
 
-use super::condition::Condition;
+use super::condition::Probe;
 use super::listeners::is_loopback_only;
 use super::log_file;
 use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_url};
@@ -27,7 +27,7 @@ const POWER_PAUSE: Duration = Duration::from_millis(50);
 /// A step `wait`.
 pub(crate) async fn wait(
     cx: StepContext<'_>,
-    condition: &Condition,
+    condition: &Probe,
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
@@ -138,7 +138,7 @@ impl Wanted {
     async fn new(
         cx: StepContext<'_>,
         machine: &Machine<'_>,
-        condition: &Condition,
+        condition: &Probe,
     ) -> Result<Self, Failure> {
         let (StepContext { step, scope, .. }, member) = (cx, machine.member);
         let text = |text: &str| cx.expand(text);
@@ -147,8 +147,8 @@ impl Wanted {
             http::pattern_of_step(text, step)
         };
         Ok(match condition {
-            Condition::Port(port) => Self::Port(*port),
-            Condition::Http(check) => {
+            Probe::Port(port) => Self::Port(*port),
+            Probe::Http(check) => {
                 let url = parse_url(&text(&check.url)?)?;
                 let target = Target::from(&url).seen_by(&member.peer());
                 Self::Http {
@@ -162,7 +162,7 @@ impl Wanted {
                     body: check.body.as_deref().map(pattern).transpose()?,
                 }
             }
-            Condition::Command(command) => {
+            Probe::Command(command) => {
                 let line = cx.expand_command(command)?;
                 let cx = machine.command_context().await?;
                 let line = Host::instance(&cx).prepare(&line)?;
@@ -171,8 +171,8 @@ impl Wanted {
                         .env(&cx.environment),
                 )
             }
-            Condition::File(file) => Self::File(text(file)?),
-            Condition::Log { file, matches } => Self::Log {
+            Probe::File(file) => Self::File(text(file)?),
+            Probe::Log { file, matches } => Self::Log {
                 file: text(file)?,
                 matches: pattern(matches)?,
             },
@@ -196,7 +196,7 @@ impl From<Option<Seen>> for Look {
 struct Waiter<'a> {
     cx: StepContext<'a>,
     machine: &'a Machine<'a>,
-    condition: &'a Condition,
+    condition: &'a Probe,
     link: Link<'a>,
     wanted: Wanted,
     /// The addresses with which `wanted` was expanded.

@@ -9,29 +9,27 @@ use banquet_sdk_tools::tool::plain;
 use regex::Regex;
 use tokio::time::{Instant, timeout};
 
-use super::condition::{Condition, Goal};
+use super::condition::Goal;
 use super::ports::PortCheck;
 use crate::step::*;
 use crate::steps::checks::http::pattern_of_step;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 
-/// Waits for a `condition` that [is one of services](Condition::is_of_service).
 pub(crate) async fn wait_for_service(
     cx: StepContext<'_>,
-    condition: &Condition,
-    goal: Goal,
+    goal: &Goal,
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
-    let mut search = match condition {
-        Condition::Log { matches, .. } => {
+    let mut search = match goal {
+        Goal::Output(matches) => {
             let text = cx.expand(matches)?;
             Some(Search::new(pattern_of_step(&text, step)?))
         }
         _ => None,
     };
-    let ports = (goal == Goal::Ports).then(|| PortCheck::new(machine));
+    let ports = matches!(goal, Goal::Ports).then(|| PortCheck::new(machine));
     let mut last_seen = "the engine had not answered yet".to_owned();
     let polling = async {
         let mut pause = FIRST_PAUSE.min(interval);
@@ -39,7 +37,7 @@ pub(crate) async fn wait_for_service(
             let health = machine.service_health().await?;
             let mut lack = match (&mut search, goal, &health) {
                 (Some(search), ..) => search.look(machine).await?,
-                (_, Goal::ExitCode(expected), _) => check_exit(machine, &health, expected).await?,
+                (_, Goal::ExitCode(expected), _) => check_exit(machine, &health, *expected).await?,
                 (.., Health::Ready) => describe_lack(confirm_health(machine).await?),
                 (.., Health::NotReady(_)) => {
                     describe_lack(recheck_health(machine).await?.unwrap_or(health))
