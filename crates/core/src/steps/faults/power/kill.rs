@@ -31,11 +31,7 @@ impl Declare<Box<dyn Fault>> for Kill {
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Box<dyn Fault>, Incomplete> {
         let signal = read_signal(fields);
-        let options = PowerOptions {
-            silent: fields.flag("silent"),
-            new_address: fields.flag("new_address"),
-            ..PowerOptions::default()
-        };
+        let options = PowerOptions::read(fields, &Self::FORM);
         match (Signal::read(fields, signal.unwrap_or("KILL")), signal) {
             (Some(process), _) => match options.keys().first() {
                 None => Ok(process.into()),

@@ -41,6 +41,23 @@ pub(crate) struct PowerOptions {
 }
 
 impl PowerOptions {
+    /// Reads those that `form` declares.
+    pub(super) fn read(fields: &mut Fields<'_, '_>, form: &Form) -> Self {
+        let has = |key: &str| form.has_key(key);
+        Self {
+            keeps_anonymous_volumes: has("anonymous_volumes")
+                && fields.one_of("anonymous_volumes", &["keep", "drop"]) == Some("keep"),
+            silent: has("silent") && fields.flag("silent"),
+            graceful: has("graceful") && fields.flag("graceful"),
+            stop_timeout: has("stop_timeout")
+                .then(|| fields.duration("stop_timeout"))
+                .flatten(),
+            new_address: has("new_address") && fields.flag("new_address"),
+            skips_wait: has("wait") && is_turned_off(fields, "wait"),
+            skips_converge: has("converge") && is_turned_off(fields, "converge"),
+        }
+    }
+
     pub(super) fn keys(self) -> Vec<(&'static str, String)> {
         let keys = [
             self.silent.then_some(("silent", true)),

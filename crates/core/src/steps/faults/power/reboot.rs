@@ -18,12 +18,7 @@ impl Declare for Reboot {
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        Ok(Self(PowerOptions {
-            graceful: fields.flag("graceful"),
-            stop_timeout: fields.duration("stop_timeout"),
-            new_address: fields.flag("new_address"),
-            ..PowerOptions::default()
-        }))
+        Ok(Self(PowerOptions::read(fields, &Self::FORM)))
     }
 }
 

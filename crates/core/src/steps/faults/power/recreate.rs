@@ -2,7 +2,7 @@
 
 use banquet_sdk::power_control::Switch;
 
-use super::options::{GRACEFUL, PowerOptions, STOP_TIMEOUT, is_turned_off};
+use super::options::{GRACEFUL, PowerOptions, STOP_TIMEOUT};
 use super::stop::Stop;
 use crate::step::*;
 
@@ -25,14 +25,7 @@ impl Declare for Recreate {
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let volumes = fields.one_of("anonymous_volumes", &["keep", "drop"]);
-        Ok(Self(PowerOptions {
-            graceful: fields.flag("graceful"),
-            stop_timeout: fields.duration("stop_timeout"),
-            skips_converge: is_turned_off(fields, "converge"),
-            keeps_anonymous_volumes: volumes == Some("keep"),
-            ..PowerOptions::default()
-        }))
+        Ok(Self(PowerOptions::read(fields, &Self::FORM)))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Power, Status};
 
-use super::options::{PowerOptions, WAIT, is_turned_off};
+use super::options::{PowerOptions, WAIT};
 use crate::step::*;
 
 #[derive(Default, Serialize, Deserialize)]
@@ -19,10 +19,7 @@ impl Declare for Resume {
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        Ok(Self(PowerOptions {
-            skips_wait: is_turned_off(fields, "wait"),
-            ..PowerOptions::default()
-        }))
+        Ok(Self(PowerOptions::read(fields, &Self::FORM)))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Power, Status};
 
-use super::options::{NEW_ADDRESS, PowerOptions, WAIT, is_turned_off};
+use super::options::{NEW_ADDRESS, PowerOptions, WAIT};
 use crate::step::*;
 
 #[derive(Default, Serialize, Deserialize)]
@@ -20,11 +20,7 @@ impl Declare for Start {
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        Ok(Self(PowerOptions {
-            new_address: fields.flag("new_address"),
-            skips_wait: is_turned_off(fields, "wait"),
-            ..PowerOptions::default()
-        }))
+        Ok(Self(PowerOptions::read(fields, &Self::FORM)))
     }
 }
 
