@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk::Power;
+
 use super::checks::exec::Exec;
 use super::faults::power::{kill::Kill, stop::Stop};
 use super::faults::step::FaultStep;
@@ -129,9 +131,9 @@ impl Action {
         Self::new(sleep::Sleep { length })
     }
 
-    /// Switches members off until they are started, with `kill` or else with `stop`.
-    pub(crate) fn switch_off(kills: bool) -> Self {
-        let (form, fault): (_, Box<dyn Fault>) = if kills {
+    /// Switches members off until they are started: with `kill` for [`Power::Kill`], or else with `stop`.
+    pub(crate) fn switch_off(power: Power) -> Self {
+        let (form, fault): (_, Box<dyn Fault>) = if power == Power::Kill {
             (&Kill::FORM, Box::<Kill>::default())
         } else {
             (&Stop::FORM, Box::<Stop>::default())

@@ -136,7 +136,7 @@ fn switch_off_step(
         .into_iter()
         .find(|power| supported.contains(power));
     let power = power.ok_or_else(|| CannotSwitchOff(name.into()))?;
-    let action = Action::switch_off(power == Power::Kill);
+    let action = Action::switch_off(power);
     Ok(StepNode::Step(Arc::new(Step {
         groups: vec![vec![suite.into()]],
         ..Step::new(format!("{} {suite}", action.form.word), action)
