@@ -24,7 +24,9 @@ pub(crate) trait Describe: Send + Sync {
 
     /// The texts that can have expressions. They are checked before any machine is created.
     fn expression_texts(&self) -> Vec<&str> {
-        Vec::new()
+        self.command()
+            .map(|command| command.texts())
+            .unwrap_or_default()
     }
 
     /// Reports why it cannot run. The planner itself checks the plugins that the form lists.

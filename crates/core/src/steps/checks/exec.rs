@@ -52,10 +52,6 @@ impl Describe for Exec {
         planned.describe_member(|_| self.command.clone())
     }
 
-    fn expression_texts(&self) -> Vec<&str> {
-        self.command().map(|it| it.texts()).unwrap_or_default()
-    }
-
     fn command(&self) -> Option<UserCommand<'_>> {
         Some(UserCommand {
             environment: Some(&self.environment),

@@ -88,10 +88,6 @@ impl Describe for Run {
         vec![format!("workstation: {}", self.command)]
     }
 
-    fn expression_texts(&self) -> Vec<&str> {
-        self.command().map(|it| it.texts()).unwrap_or_default()
-    }
-
     fn require(&self, requirements: &mut Requirements<'_>) {
         requirements.require_release(&self.release);
     }

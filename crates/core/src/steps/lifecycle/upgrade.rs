@@ -91,10 +91,6 @@ impl Describe for Upgrade {
         )]
     }
 
-    fn expression_texts(&self) -> Vec<&str> {
-        self.command.as_deref().into_iter().collect()
-    }
-
     fn command(&self) -> Option<UserCommand<'_>> {
         self.command.as_deref().map(UserCommand::new)
     }

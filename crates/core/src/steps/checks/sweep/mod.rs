@@ -145,10 +145,6 @@ impl Describe for SweepStep {
         ]
     }
 
-    fn expression_texts(&self) -> Vec<&str> {
-        self.contract.to_command().texts()
-    }
-
     fn command(&self) -> Option<UserCommand<'_>> {
         Some(self.contract.to_command())
     }
