@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::Origin;
-use miette::{MietteError, SourceCode, SourceSpan, SpanContents};
 
 /// A file of the configuration as it was parsed (after templates were rendered).
 pub struct Source {
@@ -101,28 +100,6 @@ impl Index {
         let near = *self.offsets.get(count / INDEX_STRIDE)? as usize;
         let (rest, _) = text[near..].char_indices().nth(count % INDEX_STRIDE)?;
         Some(near + rest)
-    }
-}
-
-impl SourceCode for Source {
-    fn read_span<'a>(
-        &'a self,
-        span: &SourceSpan,
-        before: usize,
-        after: usize,
-    ) -> Result<Box<dyn SpanContents<'a> + 'a>, MietteError> {
-        let contents = self.text.read_span(span, before, after)?;
-        Ok(Box::new(
-            miette::MietteSpanContents::new_named(
-                self.shown.clone(),
-                contents.data(),
-                *contents.span(),
-                self.line(contents.line() + 1) - 1,
-                contents.column(),
-                contents.line_count(),
-            )
-            .with_language("YAML"),
-        ))
     }
 }
 
