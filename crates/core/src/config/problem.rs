@@ -172,6 +172,10 @@ impl Problem {
         }
     }
 
+    pub(crate) fn is_error(&self) -> bool {
+        self.severity == Severity::Error
+    }
+
     /// File, line and column, where known.
     pub fn place(&self) -> Option<&Place> {
         self.places.first().map(|(place, _)| place)
@@ -293,6 +297,10 @@ impl Problems {
         self.list.push(problem);
     }
 
+    pub(crate) fn has_error(&self) -> bool {
+        self.list.iter().any(Problem::is_error)
+    }
+
     /// Keeps the first of the problems that have the same message at the same place.
     pub(crate) fn remove_duplicates(&mut self) {
         let mut seen = HashSet::new();
@@ -318,8 +326,7 @@ impl Problems {
                 problem.severity = Severity::Error;
             }
         }
-        let fatal = |problem: &Problem| problem.severity == Severity::Error;
-        if self.list.iter().any(fatal) {
+        if self.has_error() {
             self.sort_by_place();
             return Err(Error {
                 problems: self.list,

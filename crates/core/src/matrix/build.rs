@@ -25,7 +25,7 @@ impl Matrix {
     /// two instances share are [`Matrix::conflicts`], which only commands that act must refuse.
     pub fn build(config: &Config, plugins: &dyn Plugins) -> Result<Self, Error> {
         let (mut matrix, mut problems) = Self::survey(config, plugins);
-        if !matrix.clusters.is_empty() || problems.list.iter().any(is_error) {
+        if !matrix.clusters.is_empty() || problems.has_error() {
             problems.list.append(&mut matrix.conflicts);
         }
         matrix.warnings = problems.finish(config.strict)?;
@@ -76,7 +76,7 @@ impl Matrix {
         problems.list.extend(size::check_names(&matrix, config));
         misread::check(config, &matrix.instances, plugins, &mut problems);
         // The driver reports this too, but only for a file without other errors.
-        if problems.list.iter().any(is_error) {
+        if problems.has_error() {
             problems.list.extend(compose_as_driver(config, plugins));
         }
         // A step is read once for each platform and member.
@@ -131,10 +131,6 @@ fn compose_as_driver(config: &Config, plugins: &dyn Plugins) -> Option<Problem> 
     Some(Problem::error("the driver `compose` is not named directly")
         .at(&config.sources, driver.key, "here")
         .help(format!("Replace `driver` by `compose: {files}`. Its services become suites, so the file needs no `suites` or `platforms`.")))
-}
-
-fn is_error(problem: &Problem) -> bool {
-    problem.severity == crate::config::Severity::Error
 }
 
 fn instances(

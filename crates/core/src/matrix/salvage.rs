@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use super::plugins::Plugins;
 use crate::config::tree::{MULTISUITES, maps_in};
-use crate::config::{self, Config, LoadOptions, Node, Problem, Severity, Span, Value};
+use crate::config::{self, Config, LoadOptions, Node, Problem, Span, Value};
 use crate::matrix::model::cluster::Matrix;
 
 /// The configuration with one `destroy` step for each suite that the steps of a multisuite name.
@@ -32,7 +32,7 @@ pub(crate) fn load_without_steps(
     problems.extend(matrix_problems.list);
     let is_fatal = |problem: &Problem| {
         let span: Option<Span> = problem.place().map(|place| place.span);
-        problem.severity == Severity::Error && span.is_none_or(|span| !ignored.contains(&span))
+        problem.is_error() && span.is_none_or(|span| !ignored.contains(&span))
     };
     if problems.iter().any(is_fatal) {
         return None;

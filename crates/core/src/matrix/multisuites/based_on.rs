@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::config::based_on::KEY;
 use crate::config::file_keys::TOP;
 use crate::config::reproducer::FORMAT_KEY;
-use crate::config::{Config, Node, Problem, Problems, Severity, releases};
+use crate::config::{Config, Node, Problem, Problems, releases};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::step::{Step, StepNode};
 use crate::matrix::model::weak_pass::{ACCEPT_KEY, WarningCode};
@@ -30,11 +30,7 @@ pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: 
     fields.take("compose");
     fields.texts(releases::KEY);
     fields.finish("`based_on`");
-    if problems
-        .list
-        .iter()
-        .any(|it| it.severity == Severity::Error)
-    {
+    if problems.has_error() {
         return;
     }
     if let Err(message) = select(matrix, names, after, setup, steps) {

@@ -6,7 +6,7 @@ use super::cluster_builder::add_clusters;
 use super::extends::parents_first;
 use super::membership::SuiteNames;
 use super::multisuite::{Multisuite, read};
-use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Severity, Sources};
+use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Sources};
 use crate::matrix::limits;
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
@@ -78,11 +78,8 @@ pub fn add(
     );
     matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);
     // A platform without a name has its own error.
-    let sound = platforms.len() == config::items(&config.tree, "platforms").len()
-        && !problems
-            .list
-            .iter()
-            .any(|it| it.severity == Severity::Error);
+    let sound =
+        platforms.len() == config::items(&config.tree, "platforms").len() && !problems.has_error();
     let clusters = matrix.clusters.iter().map(|it| it.multisuite.as_str());
     let clusters: HashSet<&str> = clusters.collect();
     for multisuite in multisuites.iter().filter(|it| sound && !it.strange) {

@@ -11,7 +11,7 @@ use super::options::{STEP_KEY, options};
 use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
 use super::{Reader, inline_keys};
-use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
+use crate::config::{Map, Node, Problem, Span, Value, nearest, section};
 use crate::matrix::model::options::StepOptions;
 use crate::matrix::model::step::Step;
 use crate::matrix::model::time_limit::TimeLimit;
@@ -238,7 +238,7 @@ impl Reader<'_> {
     /// Reports an incomplete step, unless an error after the first `count` problems explains it.
     fn complete<T>(&mut self, read: Result<T, Incomplete>, count: usize, span: Span) -> Option<T> {
         let mut added = self.problems.list.iter().skip(count);
-        let is_explained = added.any(|it| it.severity == Severity::Error);
+        let is_explained = added.any(Problem::is_error);
         match read {
             Err(wrong) if !is_explained => self.incomplete(&wrong, span),
             read => read.ok(),

@@ -2,7 +2,7 @@
 
 use super::form::{Form, Syntax};
 use super::{Parsed, Reader, STEP_KEY, inline_keys};
-use crate::config::{Map, Node, Severity, nearest};
+use crate::config::{Map, Node, Problem, nearest};
 
 impl Reader<'_> {
     /// A map that is neither a step nor a block.
@@ -112,10 +112,7 @@ impl Reader<'_> {
         let count = self.problems.list.len();
         let is_read = read(self).is_some();
         let problems = self.problems.list.split_off(count);
-        is_read
-            && problems
-                .iter()
-                .all(|problem| problem.severity != Severity::Error)
+        is_read && !problems.iter().any(Problem::is_error)
     }
 }
 
