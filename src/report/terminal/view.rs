@@ -4,7 +4,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use banquet_core::verdict::progress::{Fault, Heartbeat, Progress, Running, Subject};
+use banquet_core::verdict::progress::{LiveHeartbeat, Progress, Running, Subject};
+use banquet_core::verdict::{Fault, Heartbeat};
 use banquet_sdk::wording;
 use console::{measure_text_width, truncate_str};
 use jiff::Timestamp;
@@ -107,7 +108,7 @@ impl Clock<'_> {
             .filter(|it| it.healed.is_none());
         rows.extend(in_force.map(|fault| self.fault(fault)));
         let beating = subject.faults.heartbeats.iter();
-        let beating = beating.filter(|it| it.summary.is_none());
+        let beating = beating.filter(|heartbeat| !heartbeat.result.finished);
         rows.extend(beating.map(|heartbeat| self.heartbeat(heartbeat)));
         if subject.cluster {
             rows.extend(self.members(subject));
@@ -155,18 +156,18 @@ impl Clock<'_> {
     }
 
     /// `  heartbeat http://10.0.0.1/  1200 sent, 3 lost, 1.2ms`
-    fn heartbeat(&self, heartbeat: &Heartbeat) -> Row {
+    fn heartbeat(&self, heartbeat: &LiveHeartbeat) -> Row {
         let last = match heartbeat.last {
             Some(micros) => wording::time(Duration::from_micros(micros)),
             None => "no answer".into(),
         };
-        let Heartbeat { sent, lost, .. } = heartbeat;
+        let Heartbeat { sent, lost, .. } = &heartbeat.result;
         let figures = if self.narrow {
             format!("{lost}/{sent} lost, {last}")
         } else {
             format!("{sent} sent, {lost} lost, {last}")
         };
-        Row::new(format!("  {}", heartbeat.title), figures)
+        Row::new(format!("  {}", heartbeat.result.title), figures)
     }
 
     /// A line a member: those at work first, each with what it does and for how long.

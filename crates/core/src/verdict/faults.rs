@@ -1,12 +1,9 @@
 //! What a cluster was put through, as plain data. Times are seconds.
 
-use crate::event::HeartbeatSummary;
+use crate::event::{HeartbeatSummary, Sample};
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use super::part::seconds;
-use super::progress;
 
 /// A fault that was set on purpose, and until when.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -27,7 +24,7 @@ pub struct Fault {
 }
 
 /// What became of the questions of one heartbeat.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Heartbeat {
     /// Text or name of its step.
     pub title: String,
@@ -90,50 +87,28 @@ pub struct Outage {
     pub follows: Option<String>,
 }
 
-impl Fault {
-    pub(super) fn of(fault: &progress::Fault) -> Self {
-        Self {
-            what: fault.what.clone(),
-            step: fault.place.step.clone(),
-            members: fault.members.clone(),
-            set: fault.set,
-            took: seconds(fault.took),
-            healed: fault.healed,
-        }
-    }
-}
-
 impl Heartbeat {
-    pub(super) fn of(heartbeat: &progress::Heartbeat) -> Self {
-        let summary = heartbeat.summary.as_ref();
-        let (sent, lost) = match summary {
-            Some(summary) => (summary.sent, summary.lost),
-            None => (heartbeat.sent, heartbeat.lost),
-        };
-        let outages = summary.map_or(&[][..], |summary| &summary.outages);
-        Self {
-            title: heartbeat.title.clone(),
-            step: heartbeat.place.step.clone(),
-            instance: heartbeat.place.instance.clone(),
-            finished: summary.is_some(),
-            workload: summary.is_some_and(|it| it.workload),
-            sent,
-            answered: sent - lost.min(sent),
-            lost,
-            longest_outage: micros(longest(summary)),
-            latency: summary.filter(|it| it.answered > 0).map(Latency::of),
-            outages: outages.iter().map(Outage::of).collect(),
+    pub(super) fn count_sample(&mut self, sample: &Sample) {
+        self.sent += 1;
+        match sample.error {
+            Some(_) => self.lost += 1,
+            None => self.answered += 1,
         }
     }
-}
 
-/// Records of older versions report it only by the outages.
-fn longest(summary: Option<&HeartbeatSummary>) -> u64 {
-    let lasted = |summary: &HeartbeatSummary| {
-        let all = summary.outages.iter().map(|outage| outage.lasted);
-        all.chain([summary.longest]).max()
-    };
-    summary.and_then(lasted).unwrap_or(0)
+    /// Replaces the counts so far by those of `summary`.
+    pub(super) fn finish(&mut self, summary: &HeartbeatSummary) {
+        self.finished = true;
+        self.workload = summary.workload;
+        self.sent = summary.sent;
+        self.answered = summary.sent.saturating_sub(summary.lost);
+        self.lost = summary.lost;
+        // Records of older versions report the longest one only by the outages.
+        let lengths = summary.outages.iter().map(|outage| outage.lasted);
+        self.longest_outage = micros(lengths.fold(summary.longest, u64::max));
+        self.latency = (summary.answered > 0).then(|| Latency::of(summary));
+        self.outages = summary.outages.iter().map(Outage::of).collect();
+    }
 }
 
 impl Latency {

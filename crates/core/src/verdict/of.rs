@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use super::part::{Ended, Part, Test, seconds};
 use super::progress::{self, Done, Progress, Running};
 use super::text::{left_out, reused};
-use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
+use super::{Counts, Subject, Verdict, blocks, cases};
 use crate::matrix::Form;
 
 impl Verdict {
@@ -107,12 +107,12 @@ impl Subject {
             tests,
             cases: Vec::new(),
             files: subject.faults.files.clone(),
-            faults: subject.faults.faults.iter().map(Fault::of).collect(),
+            faults: subject.faults.faults.clone(),
             heartbeats: subject
                 .faults
                 .heartbeats
                 .iter()
-                .map(Heartbeat::of)
+                .map(|heartbeat| heartbeat.result.clone())
                 .collect(),
         };
         blocks::forgive(&mut subject.parts, &mut subject.tests);

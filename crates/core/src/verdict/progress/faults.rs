@@ -1,54 +1,29 @@
 //! What a cluster is put through: faults from when they are in force to when they are healed, and
 //! heartbeats with what has come of them so far.
 
-use std::time::Duration;
-
-use crate::event::{EventKind, HeartbeatSummary, Place};
+use crate::event::{EventKind, Place};
+use crate::verdict::faults::{Fault, Heartbeat};
+use crate::verdict::part::seconds;
 use jiff::Timestamp;
 
 /// Faults and heartbeats of a subject, each in the order in which they began.
 #[derive(Clone, Debug, Default)]
 pub struct FaultsAndHeartbeats {
     pub faults: Vec<Fault>,
+    /// The number that events give to each of `faults`, in the same order.
+    fault_numbers: Vec<u64>,
     /// Heartbeats; one that is tried again is another.
-    pub heartbeats: Vec<Heartbeat>,
+    pub heartbeats: Vec<LiveHeartbeat>,
     /// The evidence: histories of workloads, and files of members.
     pub files: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Fault {
-    /// Where it was set.
-    pub place: Place,
-    /// Its number in its cluster.
-    pub number: u64,
-    /// The step, as written (`kill web1`).
-    pub what: String,
-    /// Names of the instances.
-    pub members: Vec<String>,
-    /// Since when it is in force.
-    pub set: Timestamp,
-    /// How long that took.
-    pub took: Duration,
-    /// Since when no more.
-    pub healed: Option<Timestamp>,
-}
-
-#[derive(Clone, Debug, Default)]
-pub struct Heartbeat {
-    pub place: Place,
-    /// The step's text or name.
-    pub title: String,
-    /// When it was first heard of.
-    pub since: Timestamp,
-    /// Questions that have ended.
-    pub sent: u64,
-    /// Those that were lost.
-    pub lost: u64,
+pub struct LiveHeartbeat {
+    /// What has come of it so far.
+    pub result: Heartbeat,
     /// How long the last answer took, in microseconds; none while questions are lost.
     pub last: Option<u64>,
-    /// What came of it, once it has ended.
-    pub summary: Option<HeartbeatSummary>,
 }
 
 impl FaultsAndHeartbeats {
@@ -61,34 +36,34 @@ impl FaultsAndHeartbeats {
                 what,
                 members,
                 took,
-            } => self.faults.push(Fault {
-                place: place.clone(),
-                number: *fault,
-                what: what.clone(),
-                members: members.clone(),
-                set: at,
-                took: *took,
-                healed: None,
-            }),
+            } => {
+                self.fault_numbers.push(*fault);
+                self.faults.push(Fault {
+                    what: what.clone(),
+                    step: place.step.clone(),
+                    members: members.clone(),
+                    set: at,
+                    took: seconds(*took),
+                    healed: None,
+                });
+            }
             EventKind::Collected { path, .. } => self.files.push(path.clone()),
             EventKind::FaultHealed { fault, .. } => {
-                let open = |it: &&mut Fault| it.healed.is_none() && it.number == *fault;
-                if let Some(fault) = self.faults.iter_mut().rfind(open) {
-                    fault.healed = Some(at);
+                let mut numbered = self.faults.iter_mut().zip(&self.fault_numbers);
+                let open = numbered.rfind(|(set, number)| set.healed.is_none() && *number == fault);
+                if let Some((open, _)) = open {
+                    open.healed = Some(at);
                 }
             }
             EventKind::HeartbeatSampled { place, samples } => {
-                let heartbeat = self.heartbeat(place, title, at);
-                let lost = samples.iter().filter(|it| it.error.is_some()).count();
-                heartbeat.sent += samples.len() as u64;
-                heartbeat.lost += lost as u64;
-                if let Some(last) = samples.last() {
-                    heartbeat.last = last.error.is_none().then_some(last.took);
+                let heartbeat = self.heartbeat(place, title);
+                for sample in samples {
+                    heartbeat.result.count_sample(sample);
+                    heartbeat.last = sample.error.is_none().then_some(sample.took);
                 }
             }
             EventKind::HeartbeatFinished { place, summary } => {
-                let heartbeat = self.heartbeat(place, title, at);
-                heartbeat.summary = Some(summary.clone());
+                self.heartbeat(place, title).result.finish(summary);
             }
             _ => {}
         }
@@ -96,19 +71,22 @@ impl FaultsAndHeartbeats {
 
     /// Index of the heartbeat that goes on at `place`.
     pub fn current(&self, place: &Place) -> Option<usize> {
-        let open = |it: &Heartbeat| it.summary.is_none() && it.place == *place;
-        self.heartbeats.iter().rposition(open)
+        self.heartbeats.iter().rposition(|heartbeat| {
+            let result = &heartbeat.result;
+            !result.finished && result.step == place.step && result.instance == place.instance
+        })
     }
 
     /// The heartbeat that goes on at `place`; a new one where none does.
-    fn heartbeat(&mut self, place: &Place, title: Option<&str>, at: Timestamp) -> &mut Heartbeat {
+    fn heartbeat(&mut self, place: &Place, title: Option<&str>) -> &mut LiveHeartbeat {
         let index = self.current(place).unwrap_or_else(|| {
-            self.heartbeats.push(Heartbeat {
-                place: place.clone(),
+            let result = Heartbeat {
                 title: title.unwrap_or("heartbeat").into(),
-                since: at,
+                step: place.step.clone(),
+                instance: place.instance.clone(),
                 ..Heartbeat::default()
-            });
+            };
+            self.heartbeats.push(LiveHeartbeat { result, last: None });
             self.heartbeats.len() - 1
         });
         &mut self.heartbeats[index]

@@ -13,7 +13,7 @@ use crate::event::{Cause, Event, EventKind, Place};
 use crate::hashing::FastMap;
 use jiff::Timestamp;
 
-pub use faults::{Fault, Heartbeat};
+pub use faults::LiveHeartbeat;
 pub use running::Running;
 use tails::Tails;
 
