@@ -17,7 +17,7 @@ pub use faults::LiveHeartbeat;
 pub use running::Running;
 use tails::Tails;
 
-use subject::indices;
+use subject::index_by_path;
 pub use subject::{Done, Failed, Subject, Test};
 
 /// All subjects of a run.
@@ -44,8 +44,6 @@ pub struct Run {
     pub last: Option<Timestamp>,
     /// How long it took, once it has ended.
     pub took: Option<Duration>,
-    /// Whether it was asked to stop.
-    pub interrupted: bool,
     /// The platforms of its subjects.
     pub platforms: Vec<String>,
 }
@@ -66,7 +64,6 @@ impl Progress {
                 self.run.version.clone_from(version);
                 self.run.started = Some(event.at);
             }
-            EventKind::Interrupted => self.run.interrupted = true,
             EventKind::RunFinished { duration, .. } => self.run.took = Some(*duration),
             EventKind::SubjectStarted {
                 subject,
@@ -85,7 +82,7 @@ impl Progress {
                 members: members.clone(),
                 suites: suites.clone(),
                 command: command.clone(),
-                by_path: indices(steps.iter().map(|it| it.step.clone())),
+                by_path: index_by_path(steps),
                 steps: steps.iter().filter(|it| it.step.len() == 1).count(),
                 planned: steps.clone(),
                 items: items.clone(),

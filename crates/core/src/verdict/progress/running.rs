@@ -95,9 +95,4 @@ impl AllRunning {
         }
         self.all.remove(&number)
     }
-
-    /// Forgets all of it.
-    pub fn clear(&mut self) {
-        *self = Self::default();
-    }
 }

@@ -1,7 +1,6 @@
 //! How far one cluster or instance is.
 
 use std::collections::{HashMap, HashSet};
-use std::hash::Hash;
 use std::time::Duration;
 
 use crate::event::{EventKind, Failure, FailureKind, Outcome, Place, Planned};
@@ -71,7 +70,6 @@ pub struct Done {
     pub outcome: Outcome,
     pub duration: Duration,
     pub attempts: u32,
-    pub step: bool,
     /// When it began.
     pub since: Timestamp,
     /// Counts what the subject has begun, from 0.
@@ -119,7 +117,6 @@ impl Running {
             duration,
             // An action that is done again is so in its step's first attempt, too.
             attempts: attempts.max(u32::try_from(self.retried.len() + 1).unwrap_or(u32::MAX)),
-            step: self.step,
             since: self.since,
             number: self.number,
             retried: self.retried,
@@ -232,7 +229,6 @@ impl Subject {
                 self.done.push(Done {
                     what: title.clone(),
                     place: place.clone(),
-                    step: true,
                     ..begun.done(outcome, *duration, *attempts)
                 });
             }
@@ -413,16 +409,13 @@ impl Subject {
             // What failed was tried again, or had to fail.
             _ => self.failures.clear(),
         }
-        self.running.clear();
+        self.running = AllRunning::default();
         self.ended = Some((outcome.clone(), duration));
     }
 }
 
-/// The index of each; of equal ones the first.
-pub(super) fn indices<T: Eq + Hash>(all: impl Iterator<Item = T>) -> HashMap<T, usize> {
-    let mut found = HashMap::new();
-    for (index, one) in all.enumerate() {
-        found.entry(one).or_insert(index);
-    }
-    found
+/// The index of each step. Of equal paths, the first counts.
+pub(super) fn index_by_path(steps: &[Planned]) -> HashMap<Vec<usize>, usize> {
+    let paths = steps.iter().map(|planned| planned.step.clone());
+    paths.zip(0..steps.len()).rev().collect()
 }
