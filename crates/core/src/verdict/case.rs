@@ -1,7 +1,5 @@
 //! A case of a report, and how many ended in which way.
 
-use std::iter::Sum;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -60,9 +58,9 @@ pub struct Counts {
 
 impl Counts {
     /// Of the tests among these cases.
-    pub fn of(cases: &[Case]) -> Self {
+    pub fn of<'a>(cases: impl Iterator<Item = &'a Case>) -> Self {
         let mut counts = Self::default();
-        for case in cases.iter().filter(|case| case.kind == Kind::Test) {
+        for case in cases.filter(|case| case.kind == Kind::Test) {
             counts.flaky += usize::from(case.flaky && case.result == Ended::Passed);
             *match case.result {
                 Ended::Passed => &mut counts.passed,
@@ -77,17 +75,5 @@ impl Counts {
     /// Tests that ran.
     pub fn ran(&self) -> usize {
         self.passed + self.failed + self.skipped
-    }
-}
-
-impl Sum for Counts {
-    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
-        all.fold(Self::default(), |a, b| Self {
-            passed: a.passed + b.passed,
-            failed: a.failed + b.failed,
-            skipped: a.skipped + b.skipped,
-            flaky: a.flaky + b.flaky,
-            not_run: a.not_run + b.not_run,
-        })
     }
 }

@@ -41,7 +41,7 @@ impl Verdict {
             result,
             cause,
             platforms: run.platforms.clone(),
-            tests: subjects.iter().map(|it| Counts::of(&it.cases)).sum(),
+            tests: Counts::of(subjects.iter().flat_map(|subject| &subject.cases)),
             subjects,
         }
     }
