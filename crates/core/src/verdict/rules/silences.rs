@@ -3,13 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::event::Sample;
-
-/// A time without a good answer, in microseconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Silence {
-    pub since: u64,
-    pub lasted: u64,
-}
+use crate::timeline::Period;
 
 #[derive(Clone, Copy, Debug)]
 struct Answer {
@@ -28,7 +22,7 @@ pub(super) struct Silences {
     next_lost_since: Option<u64>,
     /// Requests that are still open although a later one has this answer.
     overtaken: BTreeMap<u64, Answer>,
-    pub longest: Silence,
+    pub longest: Period,
 }
 
 impl Silences {
@@ -74,8 +68,8 @@ impl Silences {
         } else {
             gap.max(answer.latency)
         };
-        if lasted > self.longest.lasted {
-            self.longest = Silence { since, lasted };
+        if lasted > self.longest.length() {
+            self.longest = Period::new(since, since.saturating_add(lasted));
         }
     }
 }
@@ -99,7 +93,7 @@ mod tests {
         for sample in &samples {
             silences.add(sample);
         }
-        silences.longest.lasted
+        silences.longest.length()
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use super::silences::{Silence, Silences};
+use super::silences::Silences;
 use super::stalls::{SHORTEST_STALL, undisturbed_time};
 use super::trouble::Trouble;
 use crate::event::{HeartbeatSummary, Outage, Sample};
@@ -209,8 +209,7 @@ impl Statistics {
             .into_iter()
             .filter(|_| self.undisturbed.lost > 0);
         let lengths = outages.map(|it| undisturbed_time(stalls, it.period));
-        let Silence { since, lasted } = self.silences.longest;
-        let silence = Some(undisturbed_time(stalls, Period::new(since, since + lasted)));
+        let silence = Some(undisturbed_time(stalls, self.silences.longest));
         lengths
             .chain(silence.filter(|it| *it > self.tolerated_silence))
             .max()
@@ -239,16 +238,16 @@ impl Statistics {
             .max()
             .unwrap_or(0);
         let silence = self.silences.longest;
-        if silence.lasted > self.tolerated_silence && longest <= self.tolerated_silence {
+        if silence.length() > self.tolerated_silence && longest <= self.tolerated_silence {
             let late = Outage {
-                since: silence.since,
-                lasted: silence.lasted,
+                since: silence.began,
+                lasted: silence.length(),
                 lost: 0,
                 error: "the answers came too late".into(),
-                follows: last_fault(silence.since + self.tolerated_silence),
+                follows: last_fault(silence.began + self.tolerated_silence),
             };
             outages.insert(outages.partition_point(|it| it.since < late.since), late);
-            longest = silence.lasted;
+            longest = silence.length();
         }
         HeartbeatSummary {
             workload: self.is_workload,
