@@ -352,10 +352,7 @@ fn explain_failure(
             .into_iter()
             .filter(|line| !failure.hints.contains(line)),
     );
-    Some(Failure {
-        hints,
-        ..Failure::new(cause, summary)
-    })
+    Some(Failure::new(cause, summary).with_hints(hints))
 }
 
 fn advise_on_first_check(writer: &Writer<'_>) -> String {

@@ -20,11 +20,9 @@ pub(in crate::explore) fn refuse_commands(problem: &Problem) -> Failure {
         }
         None => format!("`--write` and `--read` are not usable: {summary}"),
     };
-    let mut failure = Failure::new(Cause::Config, message);
-    failure
-        .hints
-        .extend(problem.pieces.first().map(ToString::to_string));
-    failure.hint(problem.advice())
+    Failure::new(Cause::Config, message)
+        .with_hints(problem.pieces.first().map(ToString::to_string))
+        .hint(problem.advice())
 }
 
 /// Fails if the run of `trace` has failed because a `--read` returns only a page.

@@ -132,22 +132,15 @@ impl<'a> Lab<'a> {
         };
         let session = stack.template.open(&steps, layout).map_err(|error| {
             let first = error.problems.first();
-            Failure {
-                hints: first
-                    .and_then(|problem| problem.help.clone())
-                    .into_iter()
-                    .collect(),
-                ..Failure::new(Cause::Config, first.map_or("", |problem| &problem.message))
-            }
+            Failure::new(Cause::Config, first.map_or("", |problem| &problem.message))
+                .with_hints(first.and_then(|problem| problem.help.clone()))
         })?;
         let mut plan = plan_only_cluster(&session, Command::Test)
             .map_err(|error| Failure::new(Cause::Config, error.to_string()))?;
         for task in &mut plan.tasks {
             if let Some(obstacle) = task.obstacles.first() {
-                return Err(Failure {
-                    hints: obstacle.hints.clone(),
-                    ..Failure::new(Cause::Config, &obstacle.message)
-                });
+                let failure = Failure::new(Cause::Config, &obstacle.message);
+                return Err(failure.with_hints(&obstacle.hints));
             }
             // A check that does not count would pass every experiment, and its reproducers would be refused.
             let certain = task.weak_passes.iter().find(|warning| {
