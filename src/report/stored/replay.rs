@@ -73,14 +73,11 @@ impl Replay {
         }
         Ok(Self {
             path: Some(path.into()),
-            verdict,
-            progress,
             outputs,
             ending,
-            program: "kitchen".into(),
             link_base: std::env::current_dir().unwrap_or_default(),
-            file_url: None,
             tested: Provenance::read(path),
+            ..Self::without_record(verdict, progress, "kitchen")
         })
     }
 

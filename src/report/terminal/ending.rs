@@ -9,7 +9,7 @@ use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration
 
 use super::summary::{COLUMNS, rows, table};
 use crate::report::lines::details::{first_failed_test, quotes_test, repeats_reason};
-use crate::report::lines::line::{Kind, Level, Line};
+use crate::report::lines::line::{Level, Line, word};
 use crate::report::lines::text::count_of;
 use crate::report::lines::text::{capital, minutes, path, safe, short};
 
@@ -303,14 +303,9 @@ pub fn failures(progress: &Progress, more: More<'_>) -> Vec<Line> {
     let mut lines = Vec::new();
     for subject in &progress.subjects {
         for failed in &subject.failures {
-            let text = failure(progress, subject, failed, more);
-            lines.extend(text.into_iter().map(|text| Line {
-                level: Level::Error,
-                kind: Kind::Word,
-                subject: subject.name.clone(),
-                instance: failed.place.instance.clone(),
-                text,
-            }));
+            for text in failure(progress, subject, failed, more) {
+                lines.push(word(Level::Error, &failed.place, text));
+            }
         }
     }
     lines
