@@ -28,10 +28,6 @@ pub mod micros {
 
     use serde::{Deserializer, Serializer};
 
-    #[allow(
-        clippy::trivially_copy_pass_by_ref,
-        reason = "serde passes fields by reference"
-    )]
     pub fn serialize<S: Serializer>(micros: &u64, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_f64(*micros as f64 / 1e6)
     }
@@ -50,10 +46,6 @@ pub mod moment {
     use jiff::Timestamp;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    #[allow(
-        clippy::trivially_copy_pass_by_ref,
-        reason = "serde passes fields by reference"
-    )]
     pub fn serialize<S: Serializer>(micros: &u64, serializer: S) -> Result<S::Ok, S::Error> {
         let micros = i64::try_from(*micros).unwrap_or(i64::MAX);
         let moment = Timestamp::from_microsecond(micros).unwrap_or(Timestamp::MAX);

@@ -25,7 +25,6 @@ const NOT_TEXT: &str = "[This file is not text. It is in the directory of the ru
 
 /// The content of a collected path that is safe to show.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct MaskedCopy {
     /// For a directory, the name of one of its files in each line.
     pub text: String,

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 /// The inputs and the strictness of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Provenance {
     /// Such as `test` or `explore`.
     pub command: String,
