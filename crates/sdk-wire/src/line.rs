@@ -1,7 +1,6 @@
 //! Lines of JSON-RPC 2.0, and what one is.
 
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt};
 
@@ -87,18 +86,8 @@ pub fn read(line: &[u8]) -> Result<Incoming, String> {
 
 /// Later versions may say more than this one knows.
 fn notified(method: &str, params: Value) -> Incoming {
-    fn of<T: DeserializeOwned>(params: Value, to: fn(T) -> Notification) -> Incoming {
-        match serde_json::from_value(params) {
-            Ok(params) => Incoming::Notification(to(params)),
-            Err(_) => Incoming::Unknown,
-        }
-    }
-    match method {
-        "output" => of(params, Notification::Output),
-        "$/cancelRequest" => of(params, Notification::Cancel),
-        "connection/lost" => of(params, Notification::Lost),
-        _ => Incoming::Unknown,
-    }
+    let message = Value::from_iter([("method", Value::from(method)), ("params", params)]);
+    serde_json::from_value(message).map_or(Incoming::Unknown, Incoming::Notification)
 }
 
 /// The beginning of a line, for an error.
