@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use tokio::io::{AsyncBufRead, AsyncBufReadExt};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
 
 use super::message::{ErrorObject, Notification};
 
@@ -27,23 +27,17 @@ pub enum Incoming {
 /// The next line without its end; none at the end of the stream. Fails on a line that is too long.
 pub async fn next(reader: &mut (impl AsyncBufRead + Unpin)) -> std::io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
-    loop {
-        let chunk = reader.fill_buf().await?;
-        if chunk.is_empty() {
-            return Ok((!line.is_empty()).then_some(line));
-        }
-        let end = chunk.iter().position(|byte| *byte == b'\n');
-        let taken = end.map_or(chunk.len(), |end| end + 1);
-        line.extend_from_slice(&chunk[..end.unwrap_or(taken)]);
-        reader.consume(taken);
-        if line.len() > LONGEST {
-            let message = format!("a line longer than {} MiB", LONGEST >> 20);
-            return Err(std::io::Error::other(message));
-        }
-        if end.is_some() {
-            return Ok(Some(line));
-        }
+    // One more byte either ends the line, or shows that it is too long.
+    let mut limited = reader.take(LONGEST as u64 + 1);
+    if limited.read_until(b'\n', &mut line).await? == 0 {
+        return Ok(None);
     }
+    line.pop_if(|byte| *byte == b'\n');
+    if line.len() > LONGEST {
+        let message = format!("a line longer than {} MiB", LONGEST >> 20);
+        return Err(std::io::Error::other(message));
+    }
+    Ok(Some(line))
 }
 
 /// What a line says. The error says what is wrong with it.
@@ -152,7 +146,6 @@ mod tests {
 
     #[tokio::test]
     async fn a_line_without_end_is_refused_before_it_fills_the_memory() {
-        use tokio::io::AsyncReadExt;
         let endless = tokio::io::repeat(b'x').take(1 << 30);
         let mut reader = tokio::io::BufReader::new(endless);
         let error = next(&mut reader).await.unwrap_err();
