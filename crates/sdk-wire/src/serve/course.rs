@@ -15,8 +15,8 @@ use tokio_util::sync::CancellationToken;
 use crate::connection::Remote;
 use crate::endpoint::{Endpoint, json};
 use crate::message::{
-    self, Capabilities, ConnectionId, ErrorObject, METHODS, Need, Nothing, Ours, PluginRequest,
-    Request, StateParams,
+    self, Capabilities, ConnectionId, ErrorObject, METHODS, Need, Nothing, Ours, PluginKind,
+    PluginRequest, Request, StateParams,
 };
 
 /// A request under way.
@@ -177,10 +177,10 @@ pub(super) fn other(request: &Request) -> Answer {
 }
 
 /// What every served plugin can: all optional methods of its `kind`, many at once.
-pub(super) fn capable(kind: &str) -> Capabilities {
+pub(super) fn capable(kind: PluginKind) -> Capabilities {
     let methods = METHODS
         .iter()
-        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind));
+        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind.word()));
     Capabilities {
         concurrent: true,
         methods: methods.map(|it| it.name.to_owned()).collect(),

@@ -10,7 +10,7 @@ use super::course::{Answer, Course, capable, changed, done, other, plain};
 use crate::convert;
 use crate::message::{
     Capabilities, DiffResult, ImageVersionResult, LacksResult, Method, Nothing, OrphansResult,
-    PackageResult, PrefixResult, ReclaimResult, Request, SnapshotResult, StatusResult,
+    PackageResult, PluginKind, PrefixResult, ReclaimResult, Request, SnapshotResult, StatusResult,
 };
 
 pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
@@ -22,7 +22,7 @@ pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
         snapshots: driver.snapshot_kind(),
         workstation: can.workstation,
         transport: can.transport.map(std::borrow::Cow::into_owned),
-        ..capable("driver")
+        ..capable(PluginKind::Driver)
     };
     capabilities
         .methods

@@ -33,8 +33,7 @@ use crate::message::{
     Notification, OutputParams, PROTOCOL, PluginKind, Request,
 };
 use connections::Connections;
-use course::Answer;
-use course::Course;
+use course::{Answer, Course, capable};
 
 /// Calls that may be under way block a thread each while a checkpoint is written.
 const THREADS: usize = 8;
@@ -158,9 +157,9 @@ impl Plugins {
     fn info(&self, kind: PluginKind) -> Option<(PluginInfo, Capabilities)> {
         Some(match kind {
             PluginKind::Driver => driver::info(self.driver.as_deref()?),
-            PluginKind::Transport => transport::info(self.transport.as_deref()?),
-            PluginKind::Provisioner => provisioner::info(self.provisioner.as_deref()?),
-            PluginKind::Verifier => verifier::info(self.verifier.as_deref()?),
+            PluginKind::Transport => (self.transport.as_ref()?.info(), capable(kind)),
+            PluginKind::Provisioner => (self.provisioner.as_ref()?.info(), capable(kind)),
+            PluginKind::Verifier => (self.verifier.as_ref()?.info(), capable(kind)),
         })
     }
 }

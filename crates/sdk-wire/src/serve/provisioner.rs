@@ -1,15 +1,11 @@
 //! Answers for a provisioner.
 
-use banquet_sdk::{PluginInfo, Provisioner};
+use banquet_sdk::Provisioner;
 use banquet_sdk_tools::settings::check;
 
-use super::course::{Answer, Course, capable, changed, done, other, plain};
+use super::course::{Answer, Course, changed, done, other, plain};
 use crate::convert;
-use crate::message::{Capabilities, ConvergeResult, InputsResult, Nothing, Request};
-
-pub(super) fn info(provisioner: &dyn Provisioner) -> (PluginInfo, Capabilities) {
-    (provisioner.info(), capable("provisioner"))
-}
+use crate::message::{ConvergeResult, InputsResult, Nothing, Request};
 
 pub(super) async fn answer(plugin: &dyn Provisioner, course: Course, request: Request) -> Answer {
     match request {

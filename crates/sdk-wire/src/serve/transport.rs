@@ -1,16 +1,12 @@
 //! Answers for a transport and its connections.
 
-use banquet_sdk::{LoginCommand, PluginInfo, Transport};
+use banquet_sdk::{LoginCommand, Transport};
 use banquet_sdk_tools::settings::check;
 
 use super::connections::Connections;
-use super::course::{Answer, Course, capable, plain};
+use super::course::{Answer, Course, plain};
 use crate::convert;
-use crate::message::{Capabilities, ConnectionId, LoginResult, Nothing, Request, TargetResult};
-
-pub(super) fn info(transport: &dyn Transport) -> (PluginInfo, Capabilities) {
-    (transport.info(), capable("transport"))
-}
+use crate::message::{ConnectionId, LoginResult, Nothing, Request, TargetResult};
 
 pub(super) async fn answer(
     plugin: &dyn Transport,

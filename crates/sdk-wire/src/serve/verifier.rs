@@ -1,15 +1,11 @@
 //! Answers for a verifier.
 
-use banquet_sdk::{PluginInfo, Verifier};
+use banquet_sdk::Verifier;
 use banquet_sdk_tools::settings::check;
 
-use super::course::{Answer, Course, capable, changed, done, other, plain};
+use super::course::{Answer, Course, changed, done, other, plain};
 use crate::convert;
-use crate::message::{Capabilities, InputsResult, Nothing, Request, VerifyResult};
-
-pub(super) fn info(verifier: &dyn Verifier) -> (PluginInfo, Capabilities) {
-    (verifier.info(), capable("verifier"))
-}
+use crate::message::{InputsResult, Nothing, Request, VerifyResult};
 
 pub(super) async fn answer(plugin: &dyn Verifier, course: Course, request: Request) -> Answer {
     match request {
