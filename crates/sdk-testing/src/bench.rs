@@ -1,34 +1,24 @@
 //! A project directory with a verifier in it, for the tests of verifiers.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use banquet_sdk::{
-    CaseStatus, Connection, Context, Identity, Line, Output, Result, State, TestCase, Transport,
-    Verifier, async_trait,
+    CaseStatus, Connection, Context, Identity, Result, State, TestCase, Transport, Verifier,
 };
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::subject::settings;
 use crate::checks::locked;
+use crate::command::Lines;
 
 /// A verifier, a way to a machine, and a project of suite `web`. Panics where a test should.
 pub struct Bench {
     directory: TempDir,
     verifier: Arc<dyn Verifier>,
     transport: Arc<dyn Transport>,
-    said: Arc<Said>,
-}
-
-#[derive(Default)]
-struct Said(Mutex<Vec<Line>>);
-
-#[async_trait]
-impl Output for Said {
-    async fn line(&self, line: Line) {
-        locked(&self.0).push(line);
-    }
+    said: Arc<Lines>,
 }
 
 impl Bench {

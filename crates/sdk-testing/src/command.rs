@@ -25,7 +25,7 @@ pub(super) async fn code(connection: &dyn Connection, command: &str) -> Outcome<
 
 /// Keeps every line, by stream.
 #[derive(Default)]
-pub(super) struct Lines(Mutex<Vec<Line>>);
+pub(super) struct Lines(pub Mutex<Vec<Line>>);
 
 #[async_trait]
 impl Output for Lines {
