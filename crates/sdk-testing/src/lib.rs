@@ -23,5 +23,5 @@ pub use connection::{check_connection, connection};
 pub use driver::{check_driver, driver};
 pub use provisioner::{ProvisionerSubject, check_provisioner, provisioner};
 pub use requirement::{requires, requires_with};
-pub use subject::{Recorder, Subject, members, settings, unique};
+pub use subject::{Recorder, Subject, context, members, settings, unique};
 pub use verifier::{VerifierSubject, check_verifier, verifier};

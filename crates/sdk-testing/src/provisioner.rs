@@ -1,12 +1,12 @@
 //! What every provisioner must hold to.
 
-use banquet_sdk::{Changes, Connection, Context, Error, ErrorKind, Identity, Provisioner, State};
+use banquet_sdk::{Changes, Connection, Error, ErrorKind, Provisioner, State};
 use serde_json::Value;
 
 use super::checks::{
     Checks, Exempt, Outcome, Printer, Report, expect, expect_eq, info_is_complete, run_checks,
 };
-use super::subject::{settings, unique};
+use super::subject::context;
 
 /// A provisioner under test, and settings for the suite to use.
 pub struct ProvisionerSubject<'a> {
@@ -52,22 +52,8 @@ pub async fn check_provisioner(subject: &ProvisionerSubject<'_>, report: Report<
     }
 }
 
-/// A context for an instance of its own.
-pub(super) fn context(root: &std::path::Path, values: &Value) -> Context {
-    let project = unique();
-    let identity = Identity {
-        cluster: None,
-        instance: format!("default-{project}"),
-        suite: "default".into(),
-        platform: "conformance".into(),
-        run: project.clone(),
-        project,
-    };
-    Context::for_tests(identity, root.to_path_buf(), settings(values.clone()))
-}
-
 async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
-    let cx = context(subject.root, &subject.good);
+    let cx = context("default", subject.root, subject.good.clone());
     let mut state = State::in_memory();
     let reports = subject.provisioner.reports_changes(&cx).is_ok();
     for converge in ["first", "second"] {
@@ -93,7 +79,8 @@ async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
 }
 
 async fn converge_error(subject: &ProvisionerSubject<'_>, values: &Value) -> Option<Error> {
-    let (cx, mut state) = (context(subject.root, values), State::in_memory());
+    let cx = context("default", subject.root, values.clone());
+    let mut state = State::in_memory();
     let converging = subject
         .provisioner
         .converge(&cx, subject.connection, &mut state);

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::hash::{BuildHasher, Hasher};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{
@@ -169,6 +170,20 @@ pub fn settings(values: Value) -> Section {
         values,
         ..Section::default()
     }
+}
+
+/// A context for an instance of `suite` in a new project. Panics unless `values` is a JSON object.
+pub fn context(suite: &str, root: &Path, values: Value) -> Context {
+    let project = unique();
+    let identity = Identity {
+        cluster: None,
+        instance: format!("{suite}-{project}"),
+        suite: suite.into(),
+        platform: "conformance".into(),
+        run: project.clone(),
+        project,
+    };
+    Context::for_tests(identity, root.to_path_buf(), settings(values))
 }
 
 /// Members of a cluster of which every fact is known, each another one: for tests of what reports

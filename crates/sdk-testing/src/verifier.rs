@@ -9,7 +9,8 @@ use super::checks::{
     Checks, During, Exempt, Outcome, Printer, Report, expect, expect_eq, info_is_complete,
     run_checks,
 };
-use super::provisioner::{context, names_key};
+use super::provisioner::names_key;
+use super::subject::context;
 
 /// A verifier under test, and settings for the suite to use.
 pub struct VerifierSubject<'a> {
@@ -59,7 +60,7 @@ async fn verify(
     subject: &VerifierSubject<'_>,
     values: &Value,
 ) -> banquet_sdk::Result<Vec<TestCase>> {
-    let cx = context(subject.root, values);
+    let cx = context("default", subject.root, values.clone());
     let mut state = State::in_memory();
     subject
         .verifier

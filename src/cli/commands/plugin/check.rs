@@ -7,9 +7,9 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
-use banquet_sdk::{Connection, Context, Identity, State};
+use banquet_sdk::{Connection, Context, State};
 use banquet_sdk_testing::{
-    self as conformance, ProvisionerSubject, Subject, Verdict, VerifierSubject, settings, unique,
+    self as conformance, ProvisionerSubject, Subject, Verdict, VerifierSubject, settings,
 };
 use banquet_sdk_wire::message::{Examples, Partner};
 use clap::{Args, ValueHint};
@@ -195,7 +195,7 @@ impl Bench<'_> {
     async fn on_machine(&self, report: conformance::Report<'_>) -> Result<(), CliError> {
         let (driver, driver_settings) = self.driver();
         let (transport, transport_settings) = self.transport()?;
-        let cx = self.context(driver_settings);
+        let cx = conformance::context("check", &self.root, driver_settings);
         let transport_cx = Context {
             section: settings(transport_settings).into(),
             ..cx.clone()
@@ -249,19 +249,6 @@ impl Bench<'_> {
             conformance::check_verifier(&subject, report).await;
         }
         Ok(())
-    }
-
-    fn context(&self, values: Value) -> Context {
-        let project = unique();
-        let identity = Identity {
-            cluster: None,
-            instance: format!("check-{project}"),
-            suite: "check".into(),
-            platform: "conformance".into(),
-            run: project.clone(),
-            project,
-        };
-        Context::for_tests(identity, self.root.clone(), settings(values))
     }
 }
 
