@@ -175,6 +175,7 @@ pub enum Command {
     #[command(after_long_help = examples::PLAN)]
     Plan(super::commands::plan::Plan),
     /// List the plugins, check one, or write a new one
+    #[command(subcommand)]
     Plugin(super::commands::plugin::Plugin),
     /// Open a shell on one instance
     #[command(after_long_help = examples::LOGIN)]

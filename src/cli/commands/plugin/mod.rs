@@ -4,21 +4,14 @@ mod check;
 mod list;
 mod new;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 
-#[derive(Args, Clone, Debug)]
-pub struct Plugin {
-    /// What to do.
-    #[command(subcommand)]
-    pub what: What,
-}
-
 // What is done about plugins.
 #[derive(Clone, Debug, Subcommand)]
-pub enum What {
+pub enum Plugin {
     /// List all plugins: built in, beside the project, and on the PATH
     List(list::List),
     /// Run the conformance suite against a plugin, in a temporary directory
@@ -28,9 +21,9 @@ pub enum What {
 }
 
 pub fn plugin(plugin: &Plugin) -> Result<Exit, CliError> {
-    match &plugin.what {
-        What::List(list) => list::list(list),
-        What::Check(check) => check::check(check),
-        What::New(new) => new::new(new),
+    match plugin {
+        Plugin::List(list) => list::list(list),
+        Plugin::Check(check) => check::check(check),
+        Plugin::New(new) => new::new(new),
     }
 }
