@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal, Write};
 
 use banquet_core::matrix::{Cluster, SelectError};
 use banquet_core::registry::Unknown;
-use banquet_core::run::Failure;
+use banquet_core::run::{Cause, Failure};
 use banquet_core::{config, inspect, plan, state};
 use banquet_sdk::{ErrorKind, wording};
 use miette::{Diagnostic, GraphicalReportHandler, GraphicalTheme};
@@ -146,15 +146,19 @@ impl From<io::Error> for CliError {
 
 impl From<banquet_sdk::Error> for CliError {
     fn from(error: banquet_sdk::Error) -> Self {
-        let exit = match error.kind {
-            ErrorKind::Config | ErrorKind::Unsupported => Exit::Config,
-            ErrorKind::Machine => Exit::Infrastructure,
-            ErrorKind::Action => Exit::Verify,
-            ErrorKind::Timeout => Exit::Timeout,
-            ErrorKind::Cancelled => Exit::Interrupted,
-            ErrorKind::Internal => Exit::Internal,
-        };
-        Self::new(exit, error.message, error.hints)
+        Self::new(cause_of(&error).into(), error.message, error.hints)
+    }
+}
+
+/// Outside of a run, a failure of the user's own code counts as a failed check.
+pub fn cause_of(error: &banquet_sdk::Error) -> Cause {
+    match error.kind {
+        ErrorKind::Config | ErrorKind::Unsupported => Cause::Config,
+        ErrorKind::Machine => Cause::Infrastructure,
+        ErrorKind::Action => Cause::Verify,
+        ErrorKind::Timeout => Cause::Timeout,
+        ErrorKind::Cancelled => Cause::Interrupted,
+        ErrorKind::Internal => Cause::Internal,
     }
 }
 

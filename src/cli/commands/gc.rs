@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use banquet_core::Session;
 use banquet_core::leftovers::{Class, How, Outcome, Row};
+use banquet_core::run::Cause;
 use banquet_core::state::tidy;
 use banquet_sdk::Error;
 use clap::Args;
 
 use crate::cli::args::{Common, duration};
 use crate::cli::checkouts;
-use crate::cli::error::{CliError, plugin};
+use crate::cli::error::{CliError, cause_of, plugin};
 use crate::cli::exit::Exit;
 use crate::cli::exploration::Exploration;
 use crate::cli::loaded::{Loaded, note_newer_files, working_directory};
@@ -93,11 +94,11 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
     } else {
         checkouts::name_unused(session.project(), &recent_checkouts);
     }
-    let mut exit = Exit::Success;
+    let mut causes = Vec::new();
     for silent in &garbage.silent {
         let driver = format!("driver {}", silent.driver);
         if silent.used {
-            exit = worse(exit, report_failure(gc, &driver, &silent.error));
+            causes.push(report_failure(gc, &driver, &silent.error));
         } else if !gc.json {
             let why = &silent.error.message;
             mask::note(&format!(
@@ -107,10 +108,10 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
     }
     for row in &garbage.things {
         if let Outcome::Failed(error) = &row.outcome {
-            exit = worse(exit, report_failure(gc, &shown(row), error));
+            causes.push(report_failure(gc, &shown(row), error));
         }
     }
-    Ok(exit)
+    Ok(worst_exit(causes))
 }
 
 /// Names or removes the surplus snapshots that no process uses. Returns whether there were any.
@@ -135,34 +136,19 @@ fn collect_snapshots(session: &Session, how: How) -> Result<bool, CliError> {
     Ok(any)
 }
 
-/// The more important of two, as of the failures of a run (docs/reference/exit-codes.md).
-fn worse(one: Exit, other: Exit) -> Exit {
-    // An error of a driver can have any code, and each one is worse than success.
-    let order = [
-        Exit::Infrastructure,
-        Exit::Timeout,
-        Exit::Config,
-        Exit::Interrupted,
-        Exit::Internal,
-    ];
-    let rank = |exit| {
-        (
-            exit != Exit::Success,
-            order.iter().position(|it| *it == exit),
-        )
-    };
-    if rank(other) > rank(one) { other } else { one }
+/// The most important failure decides, as in a run (docs/reference/exit-codes.md).
+fn worst_exit(causes: Vec<Cause>) -> Exit {
+    causes.into_iter().max().map_or(Exit::Success, Exit::from)
 }
 
-/// Prints the error of a driver, unless the JSON has it. Returns its exit code.
-fn report_failure(gc: &Gc, subject: &str, error: &Error) -> Exit {
+/// Prints the error of a driver, unless the JSON has it. Returns its cause.
+fn report_failure(gc: &Gc, subject: &str, error: &Error) -> Cause {
     let mut error = error.clone();
     error.message = safe(&mask::secrets().mask(&error.message), false).into_owned();
-    let error = plugin(subject, &error);
     if !gc.json {
-        error.print(gc.common.color);
+        plugin(subject, &error).print(gc.common.color);
     }
-    error.exit
+    cause_of(&error)
 }
 
 /// `complete`: every driver of the configuration has answered.
@@ -281,9 +267,9 @@ mod tests {
 
     #[test]
     fn the_most_important_failure_is_the_exit_code() {
-        let one = worse(Exit::Success, Exit::Timeout);
-        assert_eq!(worse(one, Exit::Infrastructure), Exit::Timeout);
-        assert_eq!(worse(one, Exit::Config), Exit::Config);
-        assert_eq!(worse(Exit::Success, Exit::Success), Exit::Success);
+        let after_timeout = |cause| worst_exit(vec![Cause::Timeout, cause]);
+        assert_eq!(after_timeout(Cause::Infrastructure), Exit::Timeout);
+        assert_eq!(after_timeout(Cause::Config), Exit::Config);
+        assert_eq!(worst_exit(Vec::new()), Exit::Success);
     }
 }
