@@ -206,23 +206,7 @@ fn empty_summary(id: &str, status: Status) -> RunSummary {
     RunSummary {
         id: id.into(),
         status,
-        strength: Strength::default(),
-        tested: None,
-        command: String::new(),
-        ignored: Vec::new(),
-        cancelled_by: None,
-        repeats: None,
-        replaced_by: None,
-        next_attempt: None,
-        names: Vec::new(),
-        by: None,
-        commit: None,
-        queued: None,
-        started: None,
-        seconds: None,
-        tests: None,
-        pending_approvals: Vec::new(),
-        error: None,
+        ..RunSummary::default()
     }
 }
 
