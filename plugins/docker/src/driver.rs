@@ -51,6 +51,8 @@ use crate::{doctor, helper};
 pub struct Docker {
     pub(crate) shared: Arc<Shared>,
     flavor: Flavor,
+    /// Set if it works for the driver `compose`, whose settings share only the key `socket` with it.
+    pub(crate) reads_only_socket: bool,
 }
 
 #[async_trait]
@@ -583,7 +585,14 @@ impl Docker {
     }
 
     pub(crate) fn settings(&self, cx: &Context) -> Result<Spec> {
-        Spec::of(cx, self.flavor)
+        if !self.reads_only_socket {
+            return Spec::of(cx, self.flavor);
+        }
+        let mut cx = cx.clone();
+        Arc::make_mut(&mut cx.section)
+            .values
+            .retain(|key, _| key == "socket");
+        Spec::of(&cx, self.flavor)
     }
 
     async fn engine(&self, cx: &Context, settings: &Settings, state: &State) -> Result<Engine> {

@@ -1,18 +1,16 @@
 //! The driver. Whatever does not concern Compose is left to the driver `docker`.
 
-use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
-use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Links, Network, Orphan,
-    Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Services, State, Status,
+    Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Network, Orphan, Peers,
+    PluginInfo, Relay, RelayPlace, Result, Routes, Services, State, Status,
 };
 use banquet_stack::compose::{NAME, Program, Project};
 
@@ -20,7 +18,7 @@ use super::isolation::container_name;
 use super::monitor::ServiceMonitor;
 use super::mounts::file_helper::FileHelper;
 use super::mounts::{sharing, workstation};
-use super::settings::{Settings, docker_context, no_service};
+use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::Stack;
 use super::startup::Startup;
@@ -42,13 +40,14 @@ pub struct Compose {
 
 impl Compose {
     /// A driver that shares the connections of `docker`, whose transport reaches the services.
-    pub fn new(docker: Docker) -> Self {
+    pub fn new(mut docker: Docker) -> Self {
+        docker.reads_only_socket = true;
         let clusters = Clusters::default();
         Self { docker, clusters }
     }
 
     pub(super) async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
-        self.docker.connect(&docker_context(cx), state).await
+        self.docker.connect(cx, state).await
     }
 
     pub(super) fn reach(&self) -> &Reach {
@@ -88,49 +87,6 @@ impl Compose {
             helpers: &self.reach().helpers,
             identity: &cx.identity,
         }
-    }
-}
-
-#[async_trait]
-impl Network for Compose {
-    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        self.docker.command_prefix(&docker_context(cx), state).await
-    }
-
-    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        self.docker.addresses(&docker_context(cx), state).await
-    }
-
-    fn takes_peer_rules(&self) -> bool {
-        true
-    }
-
-    async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
-        self.docker.interfaces(&docker_context(cx), state).await
-    }
-
-    async fn set(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        wanted: &Links,
-        rules: &[PeerRule],
-    ) -> Result<bool> {
-        self.docker
-            .set(&docker_context(cx), state, wanted, rules)
-            .await
-    }
-
-    fn has_taps(&self) -> bool {
-        true
-    }
-
-    async fn start_tap(&self, cx: &Context, state: &State) -> Result<Option<Box<dyn PortStream>>> {
-        self.docker.start_tap(&docker_context(cx), state).await
-    }
-
-    async fn check_rules(&self, cx: &Context, state: &State) -> Result<()> {
-        self.docker.check_rules(&docker_context(cx), state).await
     }
 }
 
@@ -255,14 +211,12 @@ impl Driver for Compose {
             let _ = member::record_addresses(&engine, self.reach(), cx, state).await;
             return Ok(());
         }
-        self.docker
-            .late_gossip(&docker_context(cx), peers, state)
-            .await
+        self.docker.late_gossip(cx, peers, state).await
     }
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         let engine = self.engine(cx, state).await?;
-        self.docker.destroy(&docker_context(cx), state).await?;
+        self.docker.destroy(cx, state).await?;
         remove_volumes_by_name(&engine, cx, member::inherited_volumes(state)).await?;
         member::forget(state)
     }
@@ -274,7 +228,7 @@ impl Driver for Compose {
     }
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
-        self.docker.status(&docker_context(cx), state).await
+        self.docker.status(cx, state).await
     }
 
     fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
@@ -292,7 +246,7 @@ impl Driver for Compose {
             ),
             _ => None,
         };
-        refusal.or_else(|| self.docker.lacks(&docker_context(cx), feature))
+        refusal.or_else(|| self.docker.lacks(cx, feature))
     }
 
     /// The files of a service are left alone. Compose resolves the names of its peers.
@@ -305,7 +259,7 @@ impl Driver for Compose {
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        self.docker.diff(&docker_context(cx), state).await
+        self.docker.diff(cx, state).await
     }
 
     async fn image_version(&self, _cx: &Context) -> Result<String> {
@@ -315,7 +269,7 @@ impl Driver for Compose {
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
-        self.docker.package(&docker_context(cx), state).await
+        self.docker.package(cx, state).await
     }
 
     fn monitoring(&self) -> Option<&dyn Monitoring> {
@@ -323,13 +277,13 @@ impl Driver for Compose {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let mut findings = self.docker.doctor(&docker_context(cx)).await?;
+        let mut findings = self.docker.doctor(cx).await?;
         findings.extend(Program::find().await.err().map(Finding::from));
         Ok(findings)
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        let mut orphans = self.docker.orphans(&docker_context(cx)).await?;
+        let mut orphans = self.docker.orphans(cx).await?;
         let engine = self.engine(cx, &State::in_memory()).await?;
         orphans.extend(cleanup::orphaned_volumes(&engine).await?);
         Ok(orphans)
@@ -337,7 +291,7 @@ impl Driver for Compose {
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
         if orphan.resource.split(' ').next() != Some(cleanup::VOLUME) {
-            return self.docker.reclaim(&docker_context(cx), orphan).await;
+            return self.docker.reclaim(cx, orphan).await;
         }
         let engine = self.engine(cx, &State::in_memory()).await?;
         let listed = cleanup::orphaned_volumes(&engine).await?.into_iter();
@@ -355,7 +309,7 @@ impl Driver for Compose {
     }
 
     fn network(&self) -> &dyn Network {
-        self
+        &self.docker
     }
 
     fn power(&self) -> Option<&dyn PowerControl> {
@@ -370,11 +324,11 @@ impl Driver for Compose {
 #[async_trait]
 impl Routes for Compose {
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
-        self.docker.has_route(&docker_context(cx), state).await
+        self.docker.has_route(cx, state).await
     }
 
     async fn check_port_access(&self, cx: &Context) -> Result<()> {
-        self.docker.check_port_access(&docker_context(cx)).await
+        self.docker.check_port_access(cx).await
     }
 
     async fn relay(
@@ -388,7 +342,7 @@ impl Routes for Compose {
         if let (RelayPlace::Network, Some(owner)) = (place, state.str(banquet_sdk::NETWORK_OWNER)) {
             state.set(find::ID, container_name(&cx.identity, owner));
         }
-        self.docker.relay(&docker_context(cx), &state, place).await
+        self.docker.relay(cx, &state, place).await
     }
 }
 

@@ -6,7 +6,6 @@ use banquet_sdk::{Context, Result, State};
 use banquet_stack::compose::Lifetime;
 
 use super::member;
-use super::settings::docker_context;
 
 /// Wraps the monitor of the driver `docker`.
 pub struct ServiceMonitor(pub Box<dyn Monitor>);
@@ -15,7 +14,7 @@ pub struct ServiceMonitor(pub Box<dyn Monitor>);
 impl Monitor for ServiceMonitor {
     async fn read(&mut self, cx: &Context, state: &State) -> Result<Reading> {
         let service = member::subject(cx, state)?;
-        let mut reading = self.0.read(&docker_context(cx), state).await?;
+        let mut reading = self.0.read(cx, state).await?;
         let is_finished_job =
             service.lifetime != Lifetime::Server && reading.ending == Some(Ending::Exit(0));
         reading.may_exit = service.allow_exit || is_finished_job;
@@ -25,10 +24,10 @@ impl Monitor for ServiceMonitor {
     }
 
     async fn last_lines(&mut self, cx: &Context, state: &State, count: usize) -> Vec<String> {
-        self.0.last_lines(&docker_context(cx), state, count).await
+        self.0.last_lines(cx, state, count).await
     }
 
     async fn close(&mut self, cx: &Context, state: &State) {
-        self.0.close(&docker_context(cx), state).await;
+        self.0.close(cx, state).await;
     }
 }

@@ -10,7 +10,7 @@ use banquet_sdk::{Context, Power, Result, State};
 
 use super::driver::Compose;
 use super::hooks::Hooks;
-use super::settings::{Settings, docker_context};
+use super::settings::Settings;
 use super::{member, replacement, restart_policy};
 use crate::containers::replace;
 
@@ -31,7 +31,7 @@ impl PowerControl for Compose {
             Switch::Restart => self.set_power(cx, state, Power::Reboot).await?,
             Switch::ShutDown(limit) => return self.stop_container(cx, state, limit).await,
             Switch::SilentKill => {
-                return self.docker.switch(&docker_context(cx), state, switch).await;
+                return self.docker.switch(cx, state, switch).await;
             }
             Switch::StartAtNewAddress => self.start_at_new_address(cx, state).await?,
             Switch::Recreate {
@@ -59,10 +59,7 @@ impl Compose {
             return self.stop_container(cx, state, None).await.map(drop);
         }
         if !matches!(power, Power::Start | Power::Reboot) {
-            return self
-                .docker
-                .set_power(&docker_context(cx), state, power)
-                .await;
+            return self.docker.set_power(cx, state, power).await;
         }
         let before = state.get("address").cloned();
         let starting = self.start(cx, state, power);
@@ -135,27 +132,23 @@ impl MainProcess for Compose {
     }
 
     async fn possible_addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        self.docker
-            .possible_addresses(&docker_context(cx), state)
-            .await
+        self.docker.possible_addresses(cx, state).await
     }
 
     async fn processes(&self, cx: &Context, state: &State) -> Result<Vec<Process>> {
-        self.docker.processes(&docker_context(cx), state).await
+        self.docker.processes(cx, state).await
     }
 
     async fn signal(&self, cx: &Context, state: &State, process: u32, signal: &str) -> Result<()> {
-        self.docker
-            .signal(&docker_context(cx), state, process, signal)
-            .await
+        self.docker.signal(cx, state, process, signal).await
     }
 
     async fn launch(&self, cx: &Context, state: &State) -> Result<Launch> {
-        self.docker.launch(&docker_context(cx), state).await
+        self.docker.launch(cx, state).await
     }
 
     async fn last_exit_code(&self, cx: &Context, state: &State) -> Result<Option<i64>> {
-        self.docker.last_exit_code(&docker_context(cx), state).await
+        self.docker.last_exit_code(cx, state).await
     }
 
     async fn allow_restarts(&self, cx: &Context, state: &State, is_allowed: bool) -> Result<()> {

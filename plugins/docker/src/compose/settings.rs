@@ -1,12 +1,11 @@
 //! The settings of the driver and of the provisioner.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::project_copy::AWAITED_EXIT;
-use banquet_sdk::{Context, Error, Result, Section};
+use banquet_sdk::{Context, Error, Result};
 use banquet_stack::compose::{
     CopyOptions, Outline, Project, ProjectRelease, Service, read_outline,
 };
@@ -137,14 +136,4 @@ impl Settings {
 pub fn no_service(project: &Project, suite: &str) -> Error {
     let message = format!("{} has no active service {suite}", project.name());
     Error::new(banquet_sdk::ErrorKind::Config, message)
-}
-
-/// `cx` with only the settings that the driver `docker` shares.
-pub fn docker_context(cx: &Context) -> Context {
-    let mut section = Section::clone(&cx.section);
-    section.values.retain(|key, _| key == "socket");
-    Context {
-        section: Arc::new(section),
-        ..cx.clone()
-    }
 }

@@ -13,7 +13,7 @@ use tokio::sync::OnceCell;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::compose::own_project::OwnProject;
-use crate::compose::settings::{Settings, docker_context};
+use crate::compose::settings::Settings;
 use crate::containers::volumes::list_volumes;
 use crate::driver::Docker;
 use crate::engine::client::{Engine, lock};
@@ -43,8 +43,7 @@ pub struct FirstLook {
 
 impl GuardedCluster {
     pub async fn connect(&self) -> Result<Engine> {
-        let cx = docker_context(&self.cx);
-        self.docker.connect(&cx, &self.state).await
+        self.docker.connect(&self.cx, &self.state).await
     }
 
     /// The engine's address in the form of `DOCKER_HOST`.
