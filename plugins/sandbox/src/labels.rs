@@ -18,17 +18,7 @@ use crate::wire::Process;
 pub struct Labels {
     /// What it does: `keep`, `boot`, `run`, …
     pub verb: String,
-    pub project: String,
-    /// The cluster; empty for a plain instance.
-    pub cluster: String,
-    /// The instance; empty for what the members of a cluster share.
-    pub instance: String,
-    /// The instance's suite.
-    pub suite: String,
-    /// The instance's platform.
-    pub platform: String,
-    /// The run that made it.
-    pub run: String,
+    pub owner: Claim,
     /// Random name of the instance or the group.
     pub id: String,
 }
@@ -38,12 +28,7 @@ impl Labels {
     pub fn of_instance(verb: &str, identity: &Identity, id: &str) -> Self {
         Self {
             verb: verb.into(),
-            project: identity.project.clone(),
-            cluster: identity.cluster.clone().unwrap_or_default(),
-            instance: identity.instance.clone(),
-            suite: identity.suite.clone(),
-            platform: identity.platform.clone(),
-            run: identity.run.clone(),
+            owner: identity.clone().into(),
             id: id.into(),
         }
     }
@@ -52,8 +37,8 @@ impl Labels {
     pub fn of_group(verb: &str, identity: &Identity, id: &str) -> Self {
         let mut labels = Self::of_instance(verb, identity, id);
         if identity.cluster.is_some() {
-            labels.instance.clear();
-            labels.suite.clear();
+            labels.owner.instance.clear();
+            labels.owner.suite.clear();
         }
         labels
     }
@@ -85,17 +70,19 @@ impl Labels {
                 *field = value.to_owned();
             }
         }
+        // An instance outside of clusters has an empty argument.
+        labels.owner.cluster.take_if(|cluster| cluster.is_empty());
         Some(labels)
     }
 
     fn fields(&mut self) -> [(&'static str, &mut String); 7] {
         [
-            ("project", &mut self.project),
-            ("cluster", &mut self.cluster),
-            ("instance", &mut self.instance),
-            ("suite", &mut self.suite),
-            ("platform", &mut self.platform),
-            ("run", &mut self.run),
+            ("project", &mut self.owner.project),
+            ("cluster", self.owner.cluster.get_or_insert_default()),
+            ("instance", &mut self.owner.instance),
+            ("suite", &mut self.owner.suite),
+            ("platform", &mut self.owner.platform),
+            ("run", &mut self.owner.run),
             ("id", &mut self.id),
         ]
     }
@@ -103,27 +90,19 @@ impl Labels {
     /// Whose it is, in the words of the contract; none where it holds what this program never
     /// writes: what runs inside of an instance may call itself anything.
     pub fn identity(&self) -> Option<Identity> {
-        let claim = Claim {
-            project: self.project.clone(),
-            cluster: Some(self.cluster.clone()),
-            instance: self.instance.clone(),
-            suite: self.suite.clone(),
-            platform: self.platform.clone(),
-            run: self.run.clone(),
-        };
-        claim.identity().ok()
+        self.owner.clone().identity().ok()
     }
 
     /// Whether it belongs to the instance of `identity`, of any run, made with a cluster or without.
     pub fn is_of_instance(&self, identity: &Identity) -> bool {
-        self.project == identity.project && self.instance == identity.instance
+        self.owner.project == identity.project && self.owner.instance == identity.instance
     }
 
     /// Whether it belongs to the cluster of `identity`, of any run.
     pub fn is_of_cluster(&self, identity: &Identity) -> bool {
-        self.project == identity.project
-            && !self.cluster.is_empty()
-            && Some(self.cluster.as_str()) == identity.cluster.as_deref()
+        self.owner.project == identity.project
+            && self.owner.cluster.is_some()
+            && self.owner.cluster == identity.cluster
     }
 }
 
@@ -196,8 +175,9 @@ mod tests {
             let parsed = Labels::parse(labels.arguments().into_iter().map(OsString::from));
             assert_eq!(parsed.as_ref(), Some(&labels));
             assert_eq!(labels.identity(), Some(identity(cluster)));
-            let cluster = "../../../..".into();
-            assert_eq!(Labels { cluster, ..labels }.identity(), None);
+            let mut forged = labels;
+            forged.owner.cluster = Some("../../../..".into());
+            assert_eq!(forged.identity(), None);
         }
     }
 

@@ -535,9 +535,9 @@ fn host_name(name: &str) -> String {
 fn in_network_of(cx: &Context, init: Target) -> Result<()> {
     let made = labels::labels_of(init.process.pid).unwrap_or_default();
     match &cx.identity.cluster {
-        Some(cluster) if made.cluster != *cluster => Err(Error::machine(format!(
-            "the sandbox runs outside of the network of {cluster}"
-        ))
+        Some(cluster) if made.owner.cluster.as_ref() != Some(cluster) => Err(Error::machine(
+            format!("the sandbox runs outside of the network of {cluster}"),
+        )
         .hint("Destroy it first: it was made without its cluster.")),
         _ => Ok(()),
     }
