@@ -8,7 +8,7 @@ use rustix::process::{WaitOptions, waitpid};
 use rustix::system::sethostname;
 use rustix::thread::{ThreadNameSpaceType, UnshareFlags};
 
-use super::failure::{Doing, Result, answer, refuse};
+use super::failure::{Doing, Result, answer};
 use super::keep::{BRIDGE, own_process};
 use super::netlink::{LOOPBACK, Netlink};
 use super::spaces::Spaces;
@@ -32,21 +32,10 @@ pub fn boot(socket: &OwnedFd, boot: &Boot) -> Result<()> {
         let ended = waitpid(Some(child), WaitOptions::empty());
         return ended.map(drop).doing("wait for the fork");
     }
-    let inner = sys::unshare(UnshareFlags::NEWNS | UnshareFlags::NEWPID).doing("make namespaces");
-    if let Err(failure) = inner {
-        refuse(socket, failure);
-        return Ok(());
-    }
-    match sys::fork() {
-        Ok(Fork::Parent(_)) => {}
-        Ok(Fork::Child) => match prepare(socket, boot, outside) {
-            Ok(()) => serve(),
-            Err(failure) => refuse(socket, failure),
-        },
-        Err(error) => {
-            let failed: Result<()> = Err(error).doing("fork");
-            failed.unwrap_or_else(|failure| refuse(socket, failure));
-        }
+    sys::unshare(UnshareFlags::NEWNS | UnshareFlags::NEWPID).doing("make namespaces")?;
+    if let Fork::Child = sys::fork().doing("fork")? {
+        prepare(socket, boot, outside)?;
+        serve();
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use rustix::net::sockopt::set_socket_linger;
 use rustix::process::{WaitOptions, waitpid};
 use rustix::thread::ThreadNameSpaceType;
 
-use super::failure::{Doing, Result, answer, refuse};
+use super::failure::{Doing, Result, answer};
 use super::permit::{self, Guard, PATIENCE};
 use super::sys::{self, Fork};
 use super::{keep, nat};
@@ -43,13 +43,7 @@ pub fn open(
     let (ours, theirs) = UnixStream::pair().doing("make a socket")?;
     // A child makes what lies inside: from there no way leads back.
     match sys::fork().doing("fork")? {
-        Fork::Child => {
-            let made = listen(keeper, address, prefix, &theirs);
-            if let Err(failure) = made {
-                refuse(socket, failure);
-            }
-            return Ok(());
-        }
+        Fork::Child => return listen(keeper, address, prefix, &theirs),
         Fork::Parent(child) => {
             drop(theirs);
             waitpid(Some(child), WaitOptions::empty()).doing("wait for the fork")?;

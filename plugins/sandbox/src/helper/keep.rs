@@ -12,7 +12,7 @@ use rustix::mount::{MountFlags, MountPropagationFlags, mount, mount_change};
 use rustix::process::{getegid, geteuid, pivot_root};
 use rustix::thread::UnshareFlags;
 
-use super::failure::{Doing, Failure, Result, answer, refuse};
+use super::failure::{Doing, Failure, Result, answer};
 use super::netlink::{LOOPBACK, Netlink};
 use super::sys::{self, Fork};
 use super::{owners, rootfs, system};
@@ -33,10 +33,7 @@ pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
     match sys::fork().doing("fork")? {
         Fork::Parent(_) => Ok(()),
         Fork::Child => {
-            if let Err(failure) = prepare(socket, own_users, gateway, prefix) {
-                refuse(socket, failure);
-                return Ok(());
-            }
+            prepare(socket, own_users, gateway, prefix)?;
             sys::forget_code("/host/proc");
             loop {
                 std::thread::park();
