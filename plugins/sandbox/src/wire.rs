@@ -22,6 +22,9 @@ pub type Permits = BTreeMap<Ipv4Addr, Vec<Destination>>;
 /// The exit code of the helper `try-delay` on a kernel that cannot delay packets.
 pub const CANNOT_DELAY: u8 = 3;
 
+/// Length of the prefix of every group's network.
+pub const PREFIX: u8 = 16;
+
 /// Longest frame, in bytes: no environment is longer.
 const MAX_FRAME: usize = 16 << 20;
 /// Most files that one frame carries.
@@ -55,8 +58,6 @@ pub enum Request {
     Keep {
         /// Address of the bridge.
         gateway: Ipv4Addr,
-        /// Length of the network's prefix.
-        prefix: u8,
     },
     /// Open a way out for the group and stay.
     OpenGate {
@@ -64,8 +65,6 @@ pub enum Request {
         keeper: Target,
         /// Address of the bridge.
         gateway: Ipv4Addr,
-        /// Length of the network's prefix.
-        prefix: u8,
         /// The workstation's name server.
         name_server: Option<Ipv4Addr>,
         /// The file of [`Permits`](crate::internet::Permits), read at every connection.
@@ -137,8 +136,6 @@ pub struct Boot {
     /// Its host name.
     pub hostname: String,
     pub address: Ipv4Addr,
-    /// Length of the network's prefix.
-    pub prefix: u8,
     /// Where everything beyond the network goes.
     pub gateway: Option<Ipv4Addr>,
     /// What the root directory is made of; none: the workstation's.

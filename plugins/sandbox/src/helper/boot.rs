@@ -14,7 +14,7 @@ use super::netlink::{LOOPBACK, Netlink};
 use super::spaces::Spaces;
 use super::sys::{self, Fork};
 use super::{rootfs, system};
-use crate::wire::{Answer, Boot, Target};
+use crate::wire::{Answer, Boot, PREFIX, Target};
 
 /// The instance's link.
 const LINK: &str = "eth0";
@@ -83,7 +83,7 @@ fn connect(boot: &Boot, outside: &Netlink, own: BorrowedFd<'_>) -> Result<()> {
     inside.up(LOOPBACK).doing("switch the loopback on")?;
     let link = inside.index(LINK).doing("find the link")?;
     inside
-        .add_address(link, boot.address, boot.prefix)
+        .add_address(link, boot.address, PREFIX)
         .doing("give the link its address")?;
     inside.up(link).doing("switch the link on")?;
     match boot.gateway {

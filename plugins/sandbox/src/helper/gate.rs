@@ -20,7 +20,7 @@ use super::failure::{Doing, Result, answer};
 use super::permit::{self, Guard, PATIENCE};
 use super::sys::{self, Fork};
 use super::{keep, nat};
-use crate::wire::{self, Answer, FailureCause, Target};
+use crate::wire::{self, Answer, FailureCause, PREFIX, Target};
 
 /// Most connections and queries at once; more wait.
 const MOST: usize = 1024;
@@ -34,7 +34,7 @@ const NAMES: u16 = 53;
 pub fn open(
     socket: &OwnedFd,
     keeper: Target,
-    (address, prefix): (Ipv4Addr, u8),
+    address: Ipv4Addr,
     name_server: Option<Ipv4Addr>,
     permits: PathBuf,
 ) -> Result<()> {
@@ -43,7 +43,7 @@ pub fn open(
     let (ours, theirs) = UnixStream::pair().doing("make a socket")?;
     // A child makes what lies inside: from there no way leads back.
     match sys::fork().doing("fork")? {
-        Fork::Child => return listen(keeper, address, prefix, &theirs),
+        Fork::Child => return listen(keeper, address, &theirs),
         Fork::Parent(child) => {
             drop(theirs);
             waitpid(Some(child), WaitOptions::empty()).doing("wait for the fork")?;
@@ -56,7 +56,7 @@ pub fn open(
         return Ok(());
     };
     let server = name_server.map(|server| SocketAddr::from((server, NAMES)));
-    let guard: &'static Guard = Box::leak(Box::new(Guard::new(permits, (address, prefix))));
+    let guard: &'static Guard = Box::leak(Box::new(Guard::new(permits, (address, PREFIX))));
     accept(world.into(), |stream| {
         guard.connect(stream.peer_addr()?.ip(), sys::original_destination(stream)?)
     });
@@ -73,13 +73,13 @@ pub fn open(
 }
 
 /// Makes the sockets inside and hands them out.
-fn listen(keeper: Target, address: Ipv4Addr, prefix: u8, out: &UnixStream) -> Result<()> {
+fn listen(keeper: Target, address: Ipv4Addr, out: &UnixStream) -> Result<()> {
     sys::join_target(keeper, ThreadNameSpaceType::NETWORK)?;
     let world = TcpListener::bind((address, 0)).doing("listen inside")?;
     let names = TcpListener::bind((address, NAMES)).doing("listen inside")?;
     let queries = UdpSocket::bind((address, NAMES)).doing("listen inside")?;
     let port = world.local_addr().doing("listen inside")?.port();
-    nat::redirect(address, prefix, port)
+    nat::redirect(address, PREFIX, port)
         .doing("redirect connections (nf_tables)")
         .map_err(|failure| failure.with_cause(FailureCause::NatRefused))?;
     wire::send_files(out, &[world.as_fd(), names.as_fd(), queries.as_fd()])

@@ -17,13 +17,13 @@ use super::netlink::{LOOPBACK, Netlink};
 use super::sys::{self, Fork};
 use super::{owners, rootfs, system};
 use crate::store::{ETC, HOST, LAYERS, NOTHING};
-use crate::wire::{Answer, Process, Target};
+use crate::wire::{Answer, PREFIX, Process, Target};
 
 /// The name of the bridge in the keeper's own network namespace.
 pub const BRIDGE: &str = "banquet0";
 
 /// Makes the group's namespaces and stays until it is killed.
-pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
+pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr) -> Result<()> {
     let own_users = !sys::is_admin();
     if own_users {
         make_user_namespace(socket)?;
@@ -33,7 +33,7 @@ pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
     match sys::fork().doing("fork")? {
         Fork::Parent(_) => Ok(()),
         Fork::Child => {
-            prepare(socket, own_users, gateway, prefix)?;
+            prepare(socket, own_users, gateway)?;
             sys::forget_code("/host/proc");
             loop {
                 std::thread::park();
@@ -55,7 +55,7 @@ fn make_user_namespace(socket: &OwnedFd) -> Result<()> {
     sys::map_own_ids((0, 0), ids)
 }
 
-fn prepare(socket: &OwnedFd, own_users: bool, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
+fn prepare(socket: &OwnedFd, own_users: bool, gateway: Ipv4Addr) -> Result<()> {
     sys::reap_children();
     let process = own_process("/proc")?;
     make_store()?;
@@ -73,7 +73,7 @@ fn prepare(socket: &OwnedFd, own_users: bool, gateway: Ipv4Addr, prefix: u8) -> 
         .doing("make the bridge")?;
     let bridge = network.index(BRIDGE).doing("find the bridge")?;
     network
-        .add_address(bridge, gateway, prefix)
+        .add_address(bridge, gateway, PREFIX)
         .doing("give the bridge its address")?;
     network.up(bridge).doing("switch the bridge on")?;
     // The ports of the bridge need no addresses of their own.

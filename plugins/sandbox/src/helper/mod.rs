@@ -93,14 +93,13 @@ fn prepare() -> io::Result<(OwnedFd, Request)> {
 
 fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
     match request {
-        Request::Keep { gateway, prefix } => keep::keep(socket, gateway, prefix),
+        Request::Keep { gateway } => keep::keep(socket, gateway),
         Request::OpenGate {
             keeper,
             gateway,
-            prefix,
             name_server,
             permits,
-        } => gate::open(socket, keeper, (gateway, prefix), name_server, permits),
+        } => gate::open(socket, keeper, gateway, name_server, permits),
         Request::Probe => probe::probe(socket),
         Request::Boot(boot) => boot::boot(socket, &boot),
         Request::Unplug { keeper, address } => boot::unplug(socket, keeper, address),

@@ -20,7 +20,7 @@ use banquet_system::procfs::stat_of;
 use rustix::process::Signal;
 
 use super::client::{Call, Helper, receive};
-use super::group::{Group, Keeper, PREFIX};
+use super::group::{Group, Keeper};
 use super::holders::lacks_delay;
 use super::limits::{self, Limits};
 use super::monitor::SandboxMonitor;
@@ -134,7 +134,6 @@ impl SandboxDriver {
             layer: id.clone(),
             hostname,
             address,
-            prefix: PREFIX,
             gateway: online.then_some(gateway),
             rootfs,
             resolv_conf: names::resolv_conf(online.then_some(gateway)),

@@ -21,9 +21,6 @@ use crate::labels::{Labels, new_id};
 use crate::wire::Permits;
 use crate::wire::{Answer, Request, Target};
 
-/// Length of the prefix of every group's network.
-pub const PREFIX: u8 = 16;
-
 /// The keeper of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keeper {
@@ -197,7 +194,6 @@ impl Group {
         let id = new_id();
         let request = Request::Keep {
             gateway: self.gateway()?,
-            prefix: PREFIX,
         };
         let labels = Labels::of_group("keep", &cx.identity, &id);
         let call = helper.ask(&labels, &request, false).await?;
@@ -253,7 +249,6 @@ impl Group {
         let request = Request::OpenGate {
             keeper: keeper.target,
             gateway: self.gateway()?,
-            prefix: PREFIX,
             name_server: names::server(),
             permits: Self::permits(cx),
         };
