@@ -71,24 +71,13 @@ pub async fn launch(
         networking_config: fixed_address(engine, site).await,
         ..ContainerCreateBody::default()
     };
-    run(engine, &owner, image, new_name(), body, interruption).await
+    let name = new_name();
+    let attached = start(engine, &owner, image, &name, body).await?;
+    Session::open(name, attached.output, attached.input, interruption).await
 }
 
 pub fn new_name() -> String {
     format!("banquet-helper-{:012x}", rand::random::<u64>() >> 16)
-}
-
-/// Starts a helper that speaks in frames.
-pub async fn run(
-    engine: &Engine,
-    owner: &Identity,
-    image: &str,
-    name: String,
-    body: ContainerCreateBody,
-    interruption: Interruption,
-) -> Result<Session> {
-    let attached = start(engine, owner, image, &name, body).await?;
-    Session::open(name, attached.output, attached.input, interruption).await
 }
 
 /// Adds what all helpers have to `body`, and starts that container.

@@ -9,7 +9,7 @@ use banquet_sdk::{Identity, Result};
 use bollard::container::AttachContainerResults;
 
 use super::image;
-use super::launch::{Site, launch, new_name, run, start};
+use super::launch::{Site, launch, new_name, start};
 use super::session::{Interruption, Session};
 use super::task::Task;
 use crate::engine::client::{Engine, lock};
@@ -107,15 +107,9 @@ impl Helpers {
         task: Task<'_>,
     ) -> Result<Session> {
         let image = self.ensure_image(engine, identity).await?;
-        run(
-            engine,
-            identity,
-            &image,
-            name,
-            task.body(),
-            Interruption::default(),
-        )
-        .await
+        let attached = start(engine, identity, &image, &name, task.body()).await?;
+        let interruption = Interruption::default();
+        Session::open(name, attached.output, attached.input, interruption).await
     }
 
     /// Starts a helper of the cluster whose input and output the caller handles.
