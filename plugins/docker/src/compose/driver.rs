@@ -69,12 +69,10 @@ impl Compose {
         cluster: &'a Cluster,
         project: &'a Project,
     ) -> Stack<'a> {
-        let engines = &self.docker.shared.engines;
         Stack {
             cx,
             engine,
-            engines,
-            helpers: &self.reach().helpers,
+            shared: &self.docker.shared,
             cluster,
             project,
             is_upgrade: false,

@@ -109,13 +109,8 @@ impl Compose {
         let settings: Settings = cx.config()?;
         let (engine, cluster) = (self.engine(cx, state).await?, self.clusters.get(cx));
         let stack = self.stack(cx, &engine, &cluster, settings.project(cx)?);
-        let replacing = replacement::recreate(
-            &stack,
-            &self.docker.shared,
-            drops_volumes,
-            state,
-            settings.start_timeout(),
-        );
+        let replacing =
+            replacement::recreate(&stack, drops_volumes, state, settings.start_timeout());
         cx.bounded("recreating the service", replacing).await?;
         member::record_addresses(&engine, self.reach(), cx, state).await
     }

@@ -13,7 +13,6 @@ use super::stack::Stack;
 use super::stored_file::require_file;
 use super::{cleanup, member, names, restart_policy};
 use crate::containers::anonymous_volumes::announce_volumes;
-use crate::containers::create::Shared;
 use crate::containers::{container, find, remove, replace};
 use crate::engine::client::Engine;
 use crate::power::{placeholders, switcher};
@@ -23,7 +22,6 @@ const FORCE: &str = "--force-recreate";
 /// It does not wait for the health of the new container.
 pub async fn recreate(
     stack: &Stack<'_>,
-    shared: &Shared,
     drops_volumes: bool,
     state: &mut State,
     limit: Duration,
@@ -46,7 +44,7 @@ pub async fn recreate(
     state.set(member::RECREATED, true);
     state.remove(member::SHUT_DOWN);
     replace::begin(state)?;
-    let turn = switcher::prepare_start(shared, cx).await?;
+    let turn = switcher::prepare_start(stack.shared, cx).await?;
     let options: &[&str] = if drops_volumes {
         &[FORCE, "--renew-anon-volumes"]
     } else {

@@ -34,8 +34,8 @@ use super::shared::Cluster;
 use super::shared_originals::read_cluster_policy;
 use super::stored_file::{EXTENSION, FORMAT, file_path, read_file, require_file};
 use super::{host_ports, images, secrets};
+use crate::containers::create::Shared;
 use crate::engine::client::{Engine, Engines};
-use crate::helper::Helpers;
 use crate::images::pull::is_published;
 use crate::images::turn;
 
@@ -60,8 +60,7 @@ fn engine_variables(engines: &Engines, engine: &Engine, cx: &Context) -> Vec<(St
 pub struct Stack<'a> {
     pub cx: &'a Context,
     pub engine: &'a Engine,
-    pub engines: &'a Engines,
-    pub helpers: &'a Helpers,
+    pub shared: &'a Shared,
     pub cluster: &'a Cluster,
     /// That of the working tree.
     pub project: &'a Project,
@@ -203,7 +202,7 @@ impl Stack<'_> {
     pub fn file_helper(&self) -> FileHelper<'_> {
         FileHelper {
             engine: self.engine,
-            helpers: self.helpers,
+            helpers: &self.shared.reach.helpers,
             identity: &self.cx.identity,
         }
     }
@@ -408,7 +407,7 @@ impl Stack<'_> {
         let cx = self.cx;
         command.args(arguments);
         command.env_remove("DOCKER_CONTEXT");
-        command.envs(engine_variables(self.engines, self.engine, cx));
+        command.envs(engine_variables(&self.shared.engines, self.engine, cx));
         let progress = Progress::new(&*cx.output, &project_name(&cx.identity));
         let running = tokio::time::timeout(limit, process::run(command, &Stdin::Empty, &progress));
         let what = format!("`compose {}`", arguments[0]);

@@ -120,7 +120,8 @@ async fn tap_service(stack: &Stack<'_>, suite: &str) -> Result<Option<Tap>> {
     let Some(found) = find::inspect(stack.engine, &container_name(identity, suite)).await? else {
         return Ok(None);
     };
-    match start_tap(stack.engine, stack.helpers, identity, &found).await? {
+    let helpers = &stack.shared.reach.helpers;
+    match start_tap(stack.engine, helpers, identity, &found).await? {
         Some(stream) => Tap::open(stream).await.map(Some),
         None => Ok(None),
     }
