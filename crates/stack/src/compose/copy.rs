@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// The keys `mounts`, `shared` and `ports` for one platform.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct CopyOptions {
     /// Whether writable storage is copied. `mounts: shared` switches that off.
     pub has_private_mounts: bool,

@@ -195,9 +195,11 @@ mod tests {
         let model = json!({"services": {"a": {"volumes": [
             bind("/shop/app", "/app"), bind("/shop/app/$$x", "/x"), bind("/sys/fs", "/fs"), bind("/dev/null", "/n"),
         ]}}});
-        let mut options = CopyOptions::default();
-        options.has_private_mounts = true;
-        options.shared = vec!["./app/reports".into()];
+        let options = CopyOptions {
+            has_private_mounts: true,
+            shared: vec!["./app/reports".into()],
+            ..CopyOptions::default()
+        };
         let policy = Policy {
             options,
             directory: "/shop".into(),
