@@ -1,18 +1,19 @@
 //! The driver: makes, switches and removes the container of an instance.
 
-use std::net::IpAddr;
+mod link_control;
+mod routes;
+mod snapshots;
+
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
 use banquet_network::links::holders;
-use banquet_sdk::link_control::{Interfaces, PeerRule};
 use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, Links, LocalPath,
-    Network, Orphan, Peers, PluginInfo, PortStream, Relay, RelayPlace, Result, Routes, Section,
-    SnapshotControl, Snapshots, State, Status,
+    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Network, Orphan, Peers,
+    PluginInfo, RelayPlace, Result, Routes, Section, SnapshotControl, State, Status,
 };
 use serde_json::{Map, Value};
 
@@ -38,9 +39,7 @@ use crate::engine::tls;
 use crate::images::{package, prepare, snapshot};
 use crate::networks::planned::container_networks;
 use crate::networks::reach::Destination;
-use crate::networks::{
-    addresses, links, namespace, network, project_network, shared_network, subnet,
-};
+use crate::networks::{links, network, project_network, shared_network, subnet};
 use crate::power::refusals;
 use crate::power::switcher::{self, Switcher};
 use crate::{doctor, helper};
@@ -337,177 +336,8 @@ impl Driver for Docker {
     }
 }
 
-#[async_trait]
-impl Routes for Docker {
-    async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
-        let engine = self.connect(cx, state).await?;
-        let member = self.look_up(&engine, cx, state).await?;
-        if !member.is_on() {
-            return Ok(None);
-        }
-        member.is_direct().await.map(Some)
-    }
-
-    async fn check_port_access(&self, cx: &Context) -> Result<()> {
-        // An engine that does not answer says nothing about ports. The creation reports it.
-        let engine = self.connect(cx, &State::in_memory()).await;
-        let engine = engine.map_err(|error| Error::machine(error.message))?;
-        let traits = self.shared.images.pulls.traits(&engine).await?;
-        helper::check_for_engine(&traits.platform.architecture)
-    }
-
-    async fn relay(
-        &self,
-        cx: &Context,
-        state: &State,
-        place: RelayPlace,
-    ) -> Result<Option<Arc<dyn Relay>>> {
-        let engine = self.connect(cx, state).await?;
-        let member = self.look_up(&engine, cx, state).await?;
-        Ok(match place {
-            _ if !member.is_on() => None,
-            RelayPlace::Network if member.is_direct().await? => None,
-            RelayPlace::Network => Some(member.helper_beside().await?),
-            RelayPlace::Machine if helper::missing_program().is_some() => None,
-            RelayPlace::Machine => Some(member.helper_inside().await?),
-        })
-    }
-
-    async fn published_ports(&self, cx: &Context, state: &State) -> Result<Vec<u16>> {
-        let engine = self.connect(cx, state).await?;
-        let found = find::noted(&engine, cx, state).await?;
-        Ok(found.map(container::published_ports).unwrap_or_default())
-    }
-}
-
-#[async_trait]
-impl SnapshotControl for Docker {
-    fn kind(&self) -> Snapshots {
-        Snapshots::Quick
-    }
-
-    async fn apply(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        disk: &Disk,
-        action: DiskAction,
-    ) -> Result<Option<u64>> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        let image = snapshot::Image::of(&engine, cx, disk);
-        match action {
-            DiskAction::Save => image.save(state).await?,
-            DiskAction::Find => return image.size().await,
-            DiskAction::Restore => {
-                let saved = image.read().await?;
-                self.starter(&engine, cx)
-                    .make(settings, state, Some(&saved))
-                    .await?;
-            }
-            DiskAction::Remove => image.remove().await?,
-            DiskAction::Export => image.export().await?,
-            DiskAction::Import => image.import().await?,
-        }
-        Ok(None)
-    }
-
-    async fn is_ready_for_restore(&self, cx: &Context, disk: &Disk) -> Result<bool> {
-        let settings = self.settings(cx)?;
-        if cx.after_crash || settings.network.is_some() || settings.first_network.ip.is_some() {
-            return Ok(false);
-        }
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        let saved = snapshot::Image::of(&engine, cx, disk).read().await?;
-        // A helper could hold the address that a member needs.
-        match saved.place {
-            Some((subnet, _)) if !helper::has_image(&engine, &cx.identity).await? => {
-                network::is_free_with_subnet(&engine, cx, &subnet).await
-            }
-            _ => Ok(false),
-        }
-    }
-}
-
 fn not_created() -> Error {
     Error::machine("find the container: it was never created").hint("Run kitchen create first.")
-}
-
-#[async_trait]
-impl Network for Docker {
-    async fn command_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        let engine = self.connect(cx, state).await?;
-        let Some(id) = state.str(ID) else {
-            return Ok(None);
-        };
-        let found = find::inspect(&engine, id).await?;
-        Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, &found)))
-    }
-
-    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
-        let engine = self.connect(cx, state).await?;
-        addresses::list(self.look_up(&engine, cx, state).await?).await
-    }
-
-    fn takes_peer_rules(&self) -> bool {
-        true
-    }
-
-    async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
-        let engine = self.connect(cx, state).await?;
-        let id = state.str(ID).ok_or_else(not_created)?;
-        let reach = &self.shared.reach;
-        let member = reach.look_up_stack(&engine, &cx.identity, id).await?;
-        let mut interfaces = links::read_interfaces(&member).await?;
-        // Podman starts no holder beside a paused container.
-        if let Some(interfaces) = &mut interfaces
-            && interfaces.can_disturb_outgoing
-            && self.shared.images.pulls.traits(&engine).await?.is_podman
-        {
-            interfaces.prefers_disturbing_incoming = false;
-        }
-        Ok(interfaces)
-    }
-
-    async fn set(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        wanted: &Links,
-        rules: &[PeerRule],
-    ) -> Result<bool> {
-        let settings = self.settings(cx)?;
-        let engine = self.engine(cx, &settings, state).await?;
-        let id = state.str(ID).ok_or_else(not_created)?;
-        let member = self
-            .shared
-            .reach
-            .look_up_stack(&engine, &cx.identity, id)
-            .await?;
-        links::set(cx, state, &member, &settings, (wanted, rules)).await
-    }
-
-    fn has_taps(&self) -> bool {
-        true
-    }
-
-    async fn start_tap(&self, cx: &Context, state: &State) -> Result<Option<Box<dyn PortStream>>> {
-        let engine = self.connect(cx, state).await?;
-        match find::noted(&engine, cx, state).await? {
-            Some(found) => {
-                links::start_tap(&engine, &self.shared.reach.helpers, &cx.identity, &found).await
-            }
-            None => Ok(None),
-        }
-    }
-
-    async fn check_rules(&self, cx: &Context, state: &State) -> Result<()> {
-        if state.get(holders::STATE_KEY).is_none() {
-            return Ok(());
-        }
-        let engine = self.connect(cx, state).await?;
-        links::check_holders(&engine, cx, state).await
-    }
 }
 
 impl Docker {
