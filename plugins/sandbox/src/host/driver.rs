@@ -2,28 +2,24 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_network::links::holders;
-use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
-use banquet_sdk::power_control::{PowerControl, Shutdown};
+use banquet_sdk::monitor::Monitoring;
+use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Feature, Finding, LinkFault, Network,
-    Orphan, Peers, PluginInfo, Power, Residue, Result, Routes, SnapshotControl, Snapshots, State,
-    Status, WeakSetting,
+    Capabilities, Context, Disk, Driver, Error, Feature, Finding, LinkFault, Network, Orphan,
+    Peers, PluginInfo, Residue, Result, Routes, SnapshotControl, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::settings::weaker;
 use banquet_sdk_tools::shell::peer_files::root::Root;
 use banquet_system::outside::file::{INSTANT, within};
-use banquet_system::procfs::stat_of;
-use rustix::process::Signal;
 
 use super::client::{Call, Helper, receive};
-use super::group::{Group, Keeper};
+use super::group::Group;
 use super::holders::lacks_delay;
 use super::limits::{self, Limits};
-use super::monitor::SandboxMonitor;
 use super::state::{
     check_version, keeper_of, layer_of, live_init, placed, running, status_of, working_init,
 };
@@ -155,7 +151,7 @@ impl SandboxDriver {
     }
 
     /// Starts copying the instance's layer to or from the file of `disk`.
-    async fn start_transfer(
+    pub(super) async fn start_transfer(
         &self,
         cx: &Context,
         state: &State,
@@ -182,50 +178,6 @@ impl SandboxDriver {
         Ok(())
     }
 
-    /// Asks all processes to end, and kills them once their time is over.
-    pub(super) async fn stop(&self, cx: &Context, state: &State) -> Result<Option<Shutdown>> {
-        let config: Config = cx.config()?;
-        let Some(init) = live_init(state) else {
-            return Ok(None);
-        };
-        self.freeze(cx, init, false).await?;
-        let Some(handle) = init.process.open() else {
-            return Ok(None);
-        };
-        let (mut shutdown, started) = (Shutdown::default(), Instant::now());
-        processes::signal(&handle, Signal::TERM)?;
-        let limit = cx.within(Duration::from_secs(config.stop_timeout));
-        let has_ended = processes::gone_within(limit, handle).await?;
-        (shutdown.request, shutdown.took) = ("SIGTERM".into(), started.elapsed());
-        if !has_ended {
-            shutdown.forced_processes = processes::list_names(init.process);
-            shutdown.forced_by = (!shutdown.forced_processes.is_empty()).then(|| "SIGKILL".into());
-            self.cut(cx, state).await?;
-        }
-        Ok(Some(shutdown))
-    }
-
-    /// Freezes or thaws all processes and waits until they are.
-    async fn freeze(&self, cx: &Context, init: Target, frozen: bool) -> Result<()> {
-        let kind = if frozen { Signal::STOP } else { Signal::CONT };
-        let every = Duration::from_millis(1);
-        cx.poll(
-            "freezing the sandbox",
-            every,
-            Duration::from_secs(30),
-            || async {
-                let all = processes::signal_all(init.process, kind)?;
-                let done = |pid: &u32| match stat_of(*pid).map(|stat| stat.state) {
-                    Some('T') => frozen,
-                    Some('Z' | 'X') | None => true,
-                    Some(_) => !frozen,
-                };
-                Ok(all.iter().all(done).then_some(()))
-            },
-        )
-        .await
-    }
-
     /// Removes the layer of a member whose cluster lives on.
     async fn forget(&self, cx: &Context, state: &State) -> Result<()> {
         let (Some(keeper), Some(id)) = (keeper_of(state), state.str(keys::ID)) else {
@@ -241,33 +193,6 @@ impl SandboxDriver {
         };
         let mut call = self.helper.ask(&labels, &request, false).await?;
         call.answer().await.map(drop)
-    }
-
-    pub(super) async fn set_power(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        power: Power,
-    ) -> Result<()> {
-        let work = async {
-            if self.status(cx, state).await? == Status::Absent {
-                return Err(Error::machine("there is no sandbox").hint("Create it first."));
-            }
-            check_version(state)?;
-            match power {
-                Power::Stop => self.stop(cx, state).await.map(drop),
-                Power::Kill => self.cut(cx, state).await,
-                Power::Pause => self.freeze(cx, running(state)?, true).await,
-                Power::Resume => self.freeze(cx, running(state)?, false).await,
-                Power::Start if working_init(state).is_some() => Ok(()),
-                Power::Start => self.boot(cx, state, LayerSource::Kept).await,
-                Power::Reboot => {
-                    self.stop(cx, state).await?;
-                    self.boot(cx, state, LayerSource::Kept).await
-                }
-            }
-        };
-        cx.bounded("switching the sandbox", work).await
     }
 }
 
@@ -474,53 +399,6 @@ impl Driver for SandboxDriver {
 
     fn power(&self) -> Option<&dyn PowerControl> {
         Some(self)
-    }
-}
-
-#[async_trait]
-impl Routes for SandboxDriver {
-    async fn local_prefix(&self, _cx: &Context, state: &State) -> Result<Vec<String>> {
-        let keeper = keeper_of(state)
-            .filter(Keeper::lives)
-            .ok_or_else(|| Error::machine("the sandbox's network does not exist"))?;
-        Ok(self.helper.entering("net", keeper.target))
-    }
-
-    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
-        Ok(Some(true))
-    }
-}
-
-#[async_trait]
-impl SnapshotControl for SandboxDriver {
-    fn kind(&self) -> Snapshots {
-        Snapshots::Quick
-    }
-
-    async fn apply(
-        &self,
-        cx: &Context,
-        state: &mut State,
-        disk: &Disk,
-        action: DiskAction,
-    ) -> Result<Option<u64>> {
-        match action {
-            DiskAction::Save => {
-                let saving = self.start_transfer(cx, state, disk, Request::SaveLayer);
-                saving.await?.answer().await?;
-            }
-            DiskAction::Restore => self.boot(cx, state, LayerSource::Snapshot(disk)).await?,
-            DiskAction::Find => return Ok(disk.file.metadata().ok().map(|it| it.len())),
-            // The disk is its file.
-            DiskAction::Remove | DiskAction::Export | DiskAction::Import => {}
-        }
-        Ok(None)
-    }
-}
-
-impl Monitoring for SandboxDriver {
-    fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
-        Box::new(SandboxMonitor::new(self.helper.clone()))
     }
 }
 

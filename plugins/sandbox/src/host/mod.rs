@@ -4,8 +4,8 @@
 //! forbids, `processes` ends, stops and finds processes. For an ordinary user, `subids` maps
 //! subordinate ids, `owners` finds the files of other users, and `limits` explains failures.
 //! `state` reads the keys of an instance's state, `monitor` measures an instance, and `links` sets
-//! its network faults. `power` kills it silently, moves and recreates it, and `volumes` checks the
-//! directories that it keeps.
+//! its network faults. `power` switches, moves and recreates it, `snapshots` saves and restores it,
+//! `routes` leads local commands to it, and `volumes` checks the directories that it keeps.
 
 mod client;
 mod doctor;
@@ -22,6 +22,8 @@ mod owners;
 mod power;
 mod processes;
 mod restriction;
+mod routes;
+mod snapshots;
 mod state;
 mod subids;
 mod transport;

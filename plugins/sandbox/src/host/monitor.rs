@@ -6,10 +6,11 @@ use std::net::Ipv4Addr;
 
 use banquet_macros::async_trait;
 use banquet_network::monitor::{LocalStack, Probe};
-use banquet_sdk::monitor::{Ending, Endpoint, Flow, Monitor, Reading, Traffic};
+use banquet_sdk::monitor::{Effort, Ending, Endpoint, Flow, Monitor, Monitoring, Reading, Traffic};
 use banquet_sdk::{Context, Result, State, Status};
 
 use super::client::Helper;
+use super::driver::SandboxDriver;
 use super::group::Keeper;
 use super::keys;
 use super::state::{keeper_of, live_init, status_of};
@@ -19,6 +20,12 @@ pub struct SandboxMonitor {
     helper: Helper,
     /// With the init or the keeper in whose namespace it counts.
     probe: Option<(Target, Probe)>,
+}
+
+impl Monitoring for SandboxDriver {
+    fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
+        Box::new(SandboxMonitor::new(self.helper.clone()))
+    }
 }
 
 impl SandboxMonitor {
