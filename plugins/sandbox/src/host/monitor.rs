@@ -16,7 +16,7 @@ use super::keys;
 use super::state::{keeper_of, live_init, status_of};
 use crate::wire::Target;
 
-pub struct SandboxMonitor {
+struct SandboxMonitor {
     helper: Helper,
     /// With the init or the keeper in whose namespace it counts.
     probe: Option<(Target, Probe)>,
@@ -24,18 +24,14 @@ pub struct SandboxMonitor {
 
 impl Monitoring for SandboxDriver {
     fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
-        Box::new(SandboxMonitor::new(self.helper.clone()))
+        Box::new(SandboxMonitor {
+            helper: self.helper.clone(),
+            probe: None,
+        })
     }
 }
 
 impl SandboxMonitor {
-    pub fn new(helper: Helper) -> Self {
-        Self {
-            helper,
-            probe: None,
-        }
-    }
-
     /// The probe in the namespace of `target`. It replaces one in another namespace.
     async fn attach(
         &mut self,
