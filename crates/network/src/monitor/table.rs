@@ -7,9 +7,10 @@ use std::net::Ipv4Addr;
 
 use super::stack::ENGINE_RESOLVER;
 use crate::netlink::nftables::{
-    self, ACCEPT, DELETE_TABLE, EQUAL, Expressions, GET_TABLE, ICMPV6, INET, IPV4, IPV6, LESS,
-    META_FAMILY, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER, TCP, TRANSPORT_HEADER, UDP,
-    UNEQUAL, compare, expression, load, mask, meta, number, numbers, verdict,
+    self, ACCEPT, DELETE_TABLE, DESTINATION_PORT, EQUAL, Expressions, GET_TABLE, ICMPV6, INET,
+    IPV4, IPV6, LESS, META_FAMILY, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER, SOURCE_PORT,
+    TCP, TRANSPORT_HEADER, UDP, UNEQUAL, compare, expression, load, match_field, match_flags, meta,
+    number, numbers, verdict,
 };
 use crate::netlink::{CREATE, DUMP, nested, text};
 
@@ -28,8 +29,6 @@ const SYN: u8 = 0x02;
 const RST: u8 = 0x04;
 const PSH: u8 = 0x08;
 const ACK: u8 = 0x10;
-const SOURCE_PORT: u32 = 0;
-const DESTINATION_PORT: u32 = 2;
 /// Linux gives ports from here on to programs that ask for any port.
 pub const FIRST_EPHEMERAL_PORT: u16 = 32768;
 
@@ -218,16 +217,6 @@ impl Path {
 
 fn accept() -> Expressions {
     verdict(ACCEPT, None)
-}
-
-fn match_field(offset: u32, operator: u32, bytes: &[u8]) -> Expressions {
-    let field = load(TRANSPORT_HEADER, offset, bytes.len() as u32);
-    [field, compare(operator, bytes)].concat()
-}
-
-fn match_flags(among: u8, wanted: u8) -> Expressions {
-    let (tcp, flags) = (meta(META_PROTOCOL, &[TCP]), load(TRANSPORT_HEADER, 13, 1));
-    [tcp, flags, mask(&[among]), compare(EQUAL, &[wanted])].concat()
 }
 
 /// Makes the messages about one counting table.

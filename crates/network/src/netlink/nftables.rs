@@ -25,11 +25,18 @@ pub const INET: u8 = 1;
 pub(crate) const IPV4: u8 = 2;
 pub(crate) const IPV6: u8 = 10;
 pub(crate) const META_FAMILY: u32 = 15;
+pub(crate) const META_INPUT_INTERFACE: u32 = 4;
+pub(crate) const META_OUTPUT_INTERFACE: u32 = 5;
 pub(crate) const TRANSPORT_HEADER: u32 = 2;
 pub(crate) const LESS: u32 = 2;
 pub(crate) const ACCEPT: i32 = 1;
 pub const DROP: i32 = 0;
 pub(crate) const JUMP: i32 = -3;
+/// Offsets in the headers of TCP and UDP.
+pub(crate) const SOURCE_PORT: u32 = 0;
+pub(crate) const DESTINATION_PORT: u32 = 2;
+const TCP_FLAGS: u32 = 13;
+const LOOPBACK: u32 = 1;
 
 /// The encoded expressions of a rule, or some of them.
 pub type Expressions = Vec<u8>;
@@ -105,6 +112,24 @@ pub fn hook(kind: &str, number: u32, priority: i32) -> Vec<u8> {
 pub fn meta(key: u32, wanted: &[u8]) -> Expressions {
     let load = expression("meta", &numbers(&[REGISTER, key]));
     [load, compare(EQUAL, wanted)].concat()
+}
+
+/// Matches packets whose interface `key` is the loopback interface.
+pub(crate) fn match_loopback(key: u32) -> Expressions {
+    meta(key, &LOOPBACK.to_le_bytes())
+}
+
+/// Compares the bytes at `offset` of the transport header.
+pub(crate) fn match_field(offset: u32, operator: u32, bytes: &[u8]) -> Expressions {
+    let field = load(TRANSPORT_HEADER, offset, bytes.len() as u32);
+    [field, compare(operator, bytes)].concat()
+}
+
+/// Matches TCP packets that have exactly the `wanted` ones of the flags `among`.
+pub(crate) fn match_flags(among: u8, wanted: u8) -> Expressions {
+    let tcp = meta(META_PROTOCOL, &[TCP]);
+    let flags = load(TRANSPORT_HEADER, TCP_FLAGS, 1);
+    [tcp, flags, mask(&[among]), compare(EQUAL, &[wanted])].concat()
 }
 
 pub fn load(header: u32, offset: u32, length: u32) -> Expressions {

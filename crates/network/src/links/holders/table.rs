@@ -9,8 +9,8 @@ use crate::links::kernel::match_packets;
 use crate::links::rules::{Action, Direction, Rule};
 use crate::monitor::Stack;
 use crate::netlink::nftables::{
-    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, IPV4, JUMP, NEW_TABLE, REGISTER,
-    Table, expression, meta, number, value, verdict,
+    self, ACCEPT, DELETE_RULES, DELETE_TABLE, Expressions, INET, IPV4, JUMP, META_INPUT_INTERFACE,
+    NEW_TABLE, REGISTER, Table, expression, match_loopback, meta, number, value, verdict,
 };
 use crate::netlink::{CREATE, NETFILTER, attribute, check_replies, error_codes, message, text};
 
@@ -38,8 +38,6 @@ pub const QUEUE_STATEMENTS: [fn(u16) -> Expressions; 2] = [queue_with_xtables, q
 
 const META_MARK: u32 = 3;
 const DELETE_CHAIN: u8 = 5;
-pub const META_INPUT_INTERFACE: u32 = 4;
-pub const LOOPBACK: u32 = 1;
 const QUEUE_VERDICT: u16 = 0x301;
 /// Asks nft_compat for an extension of iptables.
 const GET_EXTENSION: u16 = 0xb00;
@@ -99,7 +97,7 @@ pub async fn route_packets(
     obsolete: &[Holder],
 ) -> Result<()> {
     // The copies that a holder makes arrive through the loopback interface.
-    let is_local = meta(META_INPUT_INTERFACE, &LOOPBACK.to_le_bytes());
+    let is_local = match_loopback(META_INPUT_INTERFACE);
     let mut encoded = vec![[is_local, verdict(ACCEPT, None)].concat()];
     encoded.extend(rules.iter().flat_map(|rule| encode_rule(rule, wanted)));
     let mut messages = replace_hook(BASE_CHAIN, PRIORITY, &encoded);

@@ -6,8 +6,8 @@ use crate::links::rules::{
     Action, BURST_BYTES, Direction, Remote, Rule, needs_filter, needs_holders, random_threshold,
 };
 use crate::netlink::nftables::{
-    self, ACCEPT, DROP, EQUAL, Expressions, INET, JUMP, LESS, META_PROTOCOL, NEW_TABLE, REGISTER,
-    TCP, TRANSPORT_HEADER, Table, compare, expression, load, mask, meta, number, numbers, verdict,
+    self, ACCEPT, DROP, Expressions, INET, JUMP, LESS, NEW_TABLE, REGISTER, Table, compare,
+    expression, match_flags, number, numbers, verdict,
 };
 use crate::netlink::{CREATE, attribute};
 
@@ -102,15 +102,10 @@ fn chance(percent: f64) -> Expressions {
 
 /// Answers TCP packets with a reset, unless they are one.
 fn reset() -> Expressions {
-    let (flags_offset, reset_flag, with_tcp_reset) = (13, 4, 1);
-    [
-        meta(META_PROTOCOL, &[TCP]),
-        load(TRANSPORT_HEADER, flags_offset, 1),
-        mask(&[reset_flag]),
-        compare(EQUAL, &[0]),
-        expression("reject", &numbers(&[with_tcp_reset])),
-    ]
-    .concat()
+    let reset_flag = 4;
+    let with_tcp_reset = 1;
+    let reject = expression("reject", &numbers(&[with_tcp_reset]));
+    [match_flags(reset_flag, 0), reject].concat()
 }
 
 /// Holds for packets above `rate` bytes a second.

@@ -7,17 +7,14 @@ use banquet_sdk::link_control::Mac;
 use super::devices::ETHERNET;
 use crate::links::rules::{Direction, Remote, Rule, Traffic};
 use crate::netlink::nftables::{
-    EQUAL, Expressions, ICMPV6, IPV4, IPV6, META_FAMILY, META_PROTOCOL, NETWORK_HEADER, TCP,
-    TRANSPORT_HEADER, UDP, UNEQUAL, compare, load, meta,
+    DESTINATION_PORT, EQUAL, Expressions, ICMPV6, IPV4, IPV6, META_FAMILY, META_INPUT_INTERFACE,
+    META_OUTPUT_INTERFACE, META_PROTOCOL, NETWORK_HEADER, SOURCE_PORT, TCP, UDP, UNEQUAL, compare,
+    load, match_field, match_loopback, meta,
 };
 
 pub const LINK_HEADER: u32 = 0;
 
-const META_INPUT_INTERFACE: u32 = 4;
-const META_OUTPUT_INTERFACE: u32 = 5;
 const META_INPUT_TYPE: u32 = 8;
-const SOURCE_PORT: u32 = 0;
-const DESTINATION_PORT: u32 = 2;
 
 /// Alternatives for a table of the family `inet`, each of which needs an nftables rule of its own. A
 /// packet matches at most one, so a percentage applies once.
@@ -50,7 +47,7 @@ fn match_remote(rule: &Rule) -> Vec<Expressions> {
             Direction::Incoming => META_INPUT_INTERFACE,
             Direction::Outgoing => META_OUTPUT_INTERFACE,
         };
-        let loopback = meta(interface, &1_u32.to_le_bytes());
+        let loopback = match_loopback(interface);
         let address = far_address(rule.direction, family, UNEQUAL, loopback_prefix);
         [loopback, address].concat()
     };
@@ -82,8 +79,7 @@ fn match_remote(rule: &Rule) -> Vec<Expressions> {
 fn match_traffic(rule: &Rule) -> Vec<Expressions> {
     let match_header = |protocol, offset, bytes: &[u8]| {
         let protocol = meta(META_PROTOCOL, &[protocol]);
-        let field = load(TRANSPORT_HEADER, offset, bytes.len() as u32);
-        [protocol, field, compare(EQUAL, bytes)].concat()
+        [protocol, match_field(offset, EQUAL, bytes)].concat()
     };
     match rule.traffic {
         Traffic::All | Traffic::Frames => vec![Vec::new()],
@@ -103,8 +99,7 @@ fn match_traffic(rule: &Rule) -> Vec<Expressions> {
             let alternatives = |protocol| {
                 let only_destination = [
                     match_header(protocol, DESTINATION_PORT, &port),
-                    load(TRANSPORT_HEADER, SOURCE_PORT, 2),
-                    compare(UNEQUAL, &port),
+                    match_field(SOURCE_PORT, UNEQUAL, &port),
                 ];
                 [
                     match_header(protocol, SOURCE_PORT, &port),

@@ -2,11 +2,12 @@
 
 use std::hash::{BuildHasher, RandomState};
 
-use crate::links::holders::table::{LOOPBACK, META_INPUT_INTERFACE, QUEUE_STATEMENTS};
+use crate::links::holders::table::QUEUE_STATEMENTS;
 use crate::netlink::CREATE;
 use crate::netlink::nftables::{
-    ACCEPT, DELETE_TABLE, EQUAL, Expressions, INET, IPV4, IPV6, JUMP, META_FAMILY, META_PROTOCOL,
-    NEW_TABLE, NamedTable, TCP, TRANSPORT_HEADER, compare, hook, load, mask, meta, number,
+    ACCEPT, DELETE_TABLE, EQUAL, Expressions, INET, IPV4, IPV6, JUMP, META_FAMILY,
+    META_INPUT_INTERFACE, META_OUTPUT_INTERFACE, META_PROTOCOL, NEW_TABLE, NamedTable, TCP,
+    TRANSPORT_HEADER, compare, hook, load, mask, match_flags, match_loopback, meta, number,
     transaction, verdict,
 };
 
@@ -18,13 +19,11 @@ const OUTPUT: u32 = 3;
 /// After the member's own filter.
 const PRIORITY: i32 = 10;
 const META_LENGTH: u32 = 0;
-const META_OUTPUT_INTERFACE: u32 = 5;
 const TABLE_FLAGS: u16 = 2;
 /// The kernel deletes such a table when the socket that has created it closes. It needs Linux 5.12.
 const OWNED: u32 = 2;
 /// The upper half of this byte is the length of the TCP header, in words of four bytes.
 const TCP_LENGTH_OFFSET: u32 = 12;
-const TCP_FLAGS_OFFSET: u32 = 13;
 const FIN: u8 = 1;
 const CLOSE_CHAIN: &str = "close";
 
@@ -49,15 +48,9 @@ pub(super) fn encode_setup() -> String {
 
 fn encode_table(table: &NamedTable<'_>, flags: u32, enqueue: Expressions) -> Vec<u8> {
     let is_tcp = meta(META_PROTOCOL, &[TCP]);
-    let skip_loopback = |key| [meta(key, &LOOPBACK.to_le_bytes()), verdict(ACCEPT, None)].concat();
+    let skip_loopback = |key| [match_loopback(key), verdict(ACCEPT, None)].concat();
     // The tap ends with its member, and the peers must still learn that their connections are closed.
-    let skip_close = [
-        is_tcp.clone(),
-        load(TRANSPORT_HEADER, TCP_FLAGS_OFFSET, 1),
-        mask(&[FIN]),
-        compare(EQUAL, &[FIN]),
-        verdict(JUMP, Some(CLOSE_CHAIN)),
-    ];
+    let skip_close = [match_flags(FIN, FIN), verdict(JUMP, Some(CLOSE_CHAIN))];
     let enqueue = [is_tcp, enqueue].concat();
     let incoming = [skip_loopback(META_INPUT_INTERFACE), enqueue.clone()];
     let outgoing = [
