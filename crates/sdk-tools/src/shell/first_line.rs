@@ -13,37 +13,19 @@ const LONGEST: u64 = 512;
 /// Exit codes of shells that could not run a file, or not a line of it.
 const NOT_RUN: [i32; 3] = [2, 126, 127];
 
-/// What the beginning of a file shows.
-#[derive(Debug, PartialEq, Eq)]
-enum FirstLine {
-    /// It ends with a carriage return.
-    Return,
-    /// It asks for this interpreter, or for a program that `env` finds.
-    Asks(String),
-    /// There is nothing to say of it.
-    Ordinary,
-}
-
-impl FirstLine {
-    fn of(head: &[u8]) -> Self {
-        let head = String::from_utf8_lossy(head);
-        let Some(line) = head.split_inclusive('\n').next() else {
-            return Self::Ordinary;
-        };
-        if line.ends_with("\r\n") {
-            return Self::Return;
-        }
-        let mut words = match line.strip_prefix("#!") {
-            Some(rest) => rest.split_whitespace(),
-            None => return Self::Ordinary,
-        };
-        let program = words.next().unwrap_or_default();
-        let found = if program.ends_with("/env") {
-            words.find(|word| !word.starts_with('-') && !word.contains('='))
-        } else {
-            Some(program)
-        };
-        found.map_or(Self::Ordinary, |it| Self::Asks(it.to_owned()))
+/// The interpreter that the first line of `head` asks for, or the program that `env` finds. A line
+/// that ends with a carriage return has none.
+fn find_interpreter(head: &str) -> Option<&str> {
+    let line = head.split_inclusive('\n').next()?;
+    if line.ends_with("\r\n") {
+        return None;
+    }
+    let mut words = line.strip_prefix("#!")?.split_whitespace();
+    let program = words.next().unwrap_or_default();
+    if program.ends_with("/env") {
+        words.find(|word| !word.starts_with('-') && !word.contains('='))
+    } else {
+        Some(program)
     }
 }
 
@@ -64,12 +46,9 @@ pub fn of_command(command: &str, directory: &Path, status: ExitStatus) -> Vec<St
 fn of_file(path: &Path, name: &str, status: ExitStatus) -> Option<Vec<String>> {
     // The workstation has run the clean version.
     let head = banquet_system::text::from_bytes(head(path)?);
-    match FirstLine::of(head.as_bytes()) {
-        FirstLine::Asks(program) if NOT_RUN.contains(&status.0) && !is_here(&program) => {
-            Some(missing(name, &program, "on this workstation"))
-        }
-        _ => None,
-    }
+    let program = find_interpreter(&head)?;
+    let is_missing = NOT_RUN.contains(&status.0) && !is_here(program);
+    is_missing.then(|| missing(name, program, "on this workstation"))
 }
 
 /// As [`of_command`], of a command on a machine, which is asked for the files' first lines.
@@ -94,16 +73,15 @@ pub async fn on_machine(
             continue;
         };
         let (ends, head) = answers.split_once('\n').unwrap_or((&answers, ""));
-        match FirstLine::of(head.as_bytes()) {
-            _ if ends.trim() == "return" => return carriage_return(&file),
-            FirstLine::Asks(program) => {
-                let look = format!("command -v {} || echo", shell_words::quote(&program));
-                let found = answer(connection, look).await;
-                if found.is_some_and(|path| path.trim().is_empty()) {
-                    return missing(&file, &program, "on the machine");
-                }
+        if ends.trim() == "return" {
+            return carriage_return(&file);
+        }
+        if let Some(program) = find_interpreter(head) {
+            let look = format!("command -v {} || echo", shell_words::quote(program));
+            let found = answer(connection, look).await;
+            if found.is_some_and(|path| path.trim().is_empty()) {
+                return missing(&file, program, "on the machine");
             }
-            FirstLine::Return | FirstLine::Ordinary => {}
         }
     }
     Vec::new()
@@ -177,18 +155,17 @@ mod tests {
 
     #[test]
     fn first_lines_are_read_as_kernels_and_env_read_them() {
-        let asks = |program: &str| FirstLine::Asks(program.into());
-        for (head, line) in [
-            ("#!/bin/sh\r\necho\r\n", FirstLine::Return),
-            ("set -e\r\n", FirstLine::Return),
-            ("#!/bin/sh\necho\r\n", asks("/bin/sh")),
-            ("#! /usr/bin/env python3\n", asks("python3")),
-            ("#!/usr/bin/env -S A=1 ruby -w\n", asks("ruby")),
-            ("echo\n", FirstLine::Ordinary),
-            ("", FirstLine::Ordinary),
-            ("\u{7f}ELF", FirstLine::Ordinary),
+        for (head, program) in [
+            ("#!/bin/sh\r\necho\r\n", None),
+            ("set -e\r\n", None),
+            ("#!/bin/sh\necho\r\n", Some("/bin/sh")),
+            ("#! /usr/bin/env python3\n", Some("python3")),
+            ("#!/usr/bin/env -S A=1 ruby -w\n", Some("ruby")),
+            ("echo\n", None),
+            ("", None),
+            ("\u{7f}ELF", None),
         ] {
-            assert_eq!(FirstLine::of(head.as_bytes()), line, "{head:?}");
+            assert_eq!(find_interpreter(head), program, "{head:?}");
         }
     }
 
