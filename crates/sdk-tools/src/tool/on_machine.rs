@@ -145,11 +145,6 @@ impl<'a> Bench<'a> {
         self.0.must(what, code).await
     }
 
-    /// [`Bench::needs`] as `kitchen doctor` reports it.
-    pub async fn doctor(&self, program: &str, install: &str) -> Result<Vec<Finding>> {
-        findings(self.needs(program, install).await)
-    }
-
     /// The text of report `remote`, which lies on the machine.
     pub async fn report(&self, remote: &str) -> Result<String> {
         let directory = tempfile::tempdir()?;
