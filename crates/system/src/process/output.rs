@@ -103,7 +103,7 @@ pub(super) async fn pump(
     output: &dyn Output,
     progress: &Progress,
 ) -> Result<()> {
-    let mut splitter = LineSplitter::default();
+    let mut writer = LineWriter::new(output);
     if let Some(pipe) = pipe {
         let mut reader = BufReader::with_capacity(MAX_LINE, pipe);
         loop {
@@ -114,26 +114,15 @@ pub(super) async fn pump(
                 break;
             }
             let read = chunk.len();
-            let lines = splitter.push(chunk);
-            reader.consume(read);
             progress.read.fetch_add(read as u64, Relaxed);
-            for text in lines {
-                write_line(output, Line { stream, text }).await;
-            }
+            writer.push(stream, chunk).await;
+            reader.consume(read);
         }
     }
-    if let Some(text) = splitter.finish() {
-        output.line(Line { stream, text }).await;
-    }
+    writer.finish().await;
     // At its end a pipe has no more to come.
     progress.idle.store(true, Relaxed);
     Ok(())
-}
-
-/// A chunk of `yes` has 32,768 lines. If `output` never waits, time limits and signals would get no turn.
-async fn write_line(output: &dyn Output, line: Line) {
-    output.line(line).await;
-    tokio::task::coop::consume_budget().await;
 }
 
 /// Passes chunks of a command's two streams to an [`Output`], line by line.
@@ -152,7 +141,9 @@ impl<'a> LineWriter<'a> {
     /// Writes the lines that `chunk` completes.
     pub async fn push(&mut self, stream: Stream, chunk: &[u8]) {
         for text in self.splitters[usize::from(stream == Stream::Err)].push(chunk) {
-            write_line(self.output, Line { stream, text }).await;
+            self.output.line(Line { stream, text }).await;
+            // A chunk of `yes` has 32,768 lines. If `output` never waits, time limits and signals would get no turn.
+            tokio::task::coop::consume_budget().await;
         }
     }
 
