@@ -81,7 +81,7 @@ pub(super) fn start_with_detours<T: Send>(
     })
 }
 
-fn find_variable<'a>(command: &'a Command, name: &str) -> Option<&'a OsStr> {
+pub(super) fn find_variable<'a>(command: &'a Command, name: &str) -> Option<&'a OsStr> {
     let mut variables = command.as_std().get_envs();
     variables.find(|(other, _)| *other == name)?.1
 }

@@ -143,11 +143,7 @@ pub async fn finish(
 
 /// Without quotes, which would keep a secret from being recognised.
 fn words_of(command: &Command) -> String {
-    let code = command
-        .as_std()
-        .get_envs()
-        .find(|(name, _)| *name == unlisted::VARIABLE)
-        .and_then(|(_, value)| value);
+    let code = detours::find_variable(command, unlisted::VARIABLE);
     let words = command.as_std().get_args().map(|word| match code {
         Some(code) if word == unlisted::RUN => code,
         _ => word,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use process_wrap::tokio::ChildWrapper;
 use tokio::process::{Child, Command};
 
-use super::detours::start_with_detours;
+use super::detours::{find_variable, start_with_detours};
 use super::ends::Ends;
 use crate::os::{self, Guarded};
 use crate::owner::Owner;
@@ -107,14 +107,11 @@ pub(crate) fn led(command: &mut Command) {
 pub const PATH_PREFIX: &str = "KITCHEN_PATH_PREFIX";
 
 fn apply_path_prefix(command: &mut Command) {
-    let read = |name: &str| {
-        let mut variables = command.as_std().get_envs();
-        variables.find(|it| it.0 == name)?.1.map(OsString::from)
-    };
-    let Some(prefix) = read(PATH_PREFIX) else {
+    let Some(prefix) = find_variable(command, PATH_PREFIX).map(OsString::from) else {
         return;
     };
-    let rest = read("PATH")
+    let rest = find_variable(command, "PATH")
+        .map(OsString::from)
         .or_else(|| std::env::var_os("PATH"))
         .unwrap_or_default();
     let directories = std::env::split_paths(&prefix).chain(std::env::split_paths(&rest));
