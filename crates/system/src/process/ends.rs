@@ -9,12 +9,7 @@ pub enum Ends {
     Family,
 }
 
-/// Kills the process group that `id` leads, and what else ends with it.
-pub fn kill(id: u32, ends: Ends) {
-    crate::os::kill(id, ends);
-}
-
 /// Kills the process group that `id` leads or led.
 pub fn kill_group(id: u32) {
-    kill(id, Ends::Group);
+    crate::os::kill(id, Ends::Group);
 }

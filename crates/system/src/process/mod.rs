@@ -16,13 +16,14 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
 pub use detours::{ENGINE_DETOUR, apply_engine_detour, can_redirect};
-pub use ends::{Ends, kill, kill_group};
+pub use ends::{Ends, kill_group};
 pub use output::{Collect, LineSplitter, LineWriter, MAX_LINE, forward};
 pub use start::{Bond, PATH_PREFIX, Started, path, spawn, start};
 
 use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
 use crate::os;
+pub use crate::os::{kill, shell};
 pub use output::Progress;
 use output::{left_behind, pump};
 
@@ -30,11 +31,6 @@ use output::{left_behind, pump};
 pub fn variables() -> impl Iterator<Item = (String, String)> {
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
-}
-
-/// A command line for the workstation's shell (`sh`, or `cmd.exe` on Windows), behind the words of `prefix`.
-pub fn shell(prefix: &[String], line: &str) -> Command {
-    os::shell(prefix, line)
 }
 
 /// As [`shell`], for a user's code, which must not find itself in the list of processes.
