@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io::{self, Read, Write, stderr, stdin, stdout};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::net::UnixStream;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
@@ -57,10 +57,8 @@ pub fn session_main(mut arguments: impl Iterator<Item = OsString>) -> Option<Exi
 /// streams are that. Gives its exit code, signals as 128 plus their number.
 pub fn run(command: &mut Command) -> io::Result<i32> {
     let mut child = in_session(command)?;
-    let own = Own::make(&mut child)?;
+    let master = open_terminal(&mut child)?;
     let mut child = child.spawn()?;
-    // Only the shell holds the other end.
-    let master = own.map(|own| own.master);
     let events = watch(child.id())?;
     let raw = stdin_terminal().map(Raw::set).transpose()?;
     let ended = relay(&events, master.as_ref());
@@ -72,11 +70,7 @@ pub fn run(command: &mut Command) -> io::Result<i32> {
             hang_up(&mut child, &events)?;
             Ok(128 + i32::from(number))
         }
-        None => {
-            let status = child.wait()?;
-            let signalled = status.signal().map(|number| 128 + number);
-            Ok(status.code().or(signalled).unwrap_or(1))
-        }
+        None => Ok(crate::process::exit_status(child.wait()?).0),
     }
 }
 
@@ -99,44 +93,37 @@ fn in_session(command: &Command) -> io::Result<Command> {
     Ok(session)
 }
 
-/// A pseudo-terminal, as its owner holds it.
-struct Own {
-    master: OwnedFd,
-}
-
-impl Own {
-    /// Makes one with the size and the settings of the user's, and gives it to `child` for each of
-    /// its streams that would be the user's; none where none would be.
-    fn make(child: &mut Command) -> io::Result<Option<Self>> {
-        let (input, output, errors) = (stdin(), stdout(), stderr());
-        let streams = [input.as_fd(), output.as_fd(), errors.as_fd()];
-        let Some(users) = streams.into_iter().find(|stream| isatty(stream)) else {
-            return Ok(None);
-        };
-        let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY)?;
-        // macOS has no flag for this in `openpt`.
-        fcntl_setfd(&master, FdFlags::CLOEXEC)?;
-        grantpt(&master)?;
-        unlockpt(&master)?;
-        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
-        let mode = rustix::fs::Mode::empty();
-        let slave = rustix::fs::open(ptsname(&master, Vec::new())?, flags, mode)?;
-        tcsetattr(&slave, OptionalActions::Now, &tcgetattr(users)?)?;
-        tcsetwinsize(&slave, tcgetwinsize(users)?)?;
-        let end = || slave.try_clone().map(Stdio::from);
-        for (index, stream) in streams.iter().enumerate() {
-            if isatty(stream) {
-                match index {
-                    0 => child.stdin(end()?),
-                    1 => child.stdout(end()?),
-                    _ => child.stderr(end()?),
-                };
-            }
+/// Makes a pseudo-terminal with the size and the settings of the user's, and gives it to `child` for
+/// each of its streams that would be the user's. Returns the master, or `None` if there is no such stream.
+fn open_terminal(child: &mut Command) -> io::Result<Option<OwnedFd>> {
+    let (input, output, errors) = (stdin(), stdout(), stderr());
+    let streams = [input.as_fd(), output.as_fd(), errors.as_fd()];
+    let Some(users) = streams.into_iter().find(|stream| isatty(stream)) else {
+        return Ok(None);
+    };
+    let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY)?;
+    // macOS has no flag for this in `openpt`.
+    fcntl_setfd(&master, FdFlags::CLOEXEC)?;
+    grantpt(&master)?;
+    unlockpt(&master)?;
+    let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
+    let mode = rustix::fs::Mode::empty();
+    let slave = rustix::fs::open(ptsname(&master, Vec::new())?, flags, mode)?;
+    tcsetattr(&slave, OptionalActions::Now, &tcgetattr(users)?)?;
+    tcsetwinsize(&slave, tcgetwinsize(users)?)?;
+    let end = || slave.try_clone().map(Stdio::from);
+    for (index, stream) in streams.iter().enumerate() {
+        if isatty(stream) {
+            match index {
+                0 => child.stdin(end()?),
+                1 => child.stdout(end()?),
+                _ => child.stderr(end()?),
+            };
         }
-        // What is typed must never wait for a shell that does not read: its output would wait too.
-        fcntl_setfl(&master, fcntl_getfl(&master)? | OFlags::NONBLOCK)?;
-        Ok(Some(Self { master }))
     }
+    // What is typed must never wait for a shell that does not read: its output would wait too.
+    fcntl_setfl(&master, fcntl_getfl(&master)? | OFlags::NONBLOCK)?;
+    Ok(Some(master))
 }
 
 /// The user's terminal, where keys come from.
