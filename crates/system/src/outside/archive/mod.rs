@@ -75,7 +75,7 @@ pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, L
     loop {
         left.set(HEADERS);
         let Some(entry) = entries.next() else { break };
-        let mut entry = entry.map_err(|it| explained(&it))?;
+        let mut entry = entry.map_err(|error| io::Error::new(error.kind(), explain(&error)))?;
         left.set(u64::MAX);
         let path = local_spelling(entry.path()?.into_owned(), &entry.path_bytes());
         let at = |error: io::Error| {
@@ -203,10 +203,6 @@ pub fn explain(error: &dyn std::error::Error) -> String {
         Some(cause) => format!("{error}: {}", explain(cause)),
         None => error.to_string(),
     }
-}
-
-fn explained(error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), explain(&error))
 }
 
 #[cfg(all(test, unix))]

@@ -8,8 +8,8 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, CWD, FileType, Mode, OFlags, Timespec, Timestamps, chmodat, chownat, fchmod, fchown,
-    futimens, linkat, mkdirat, openat, statat, symlinkat, unlinkat,
+    AtFlags, CWD, FileType, Gid, Mode, OFlags, Timespec, Timestamps, Uid, chmodat, chownat, fchmod,
+    fchown, futimens, linkat, mkdirat, openat, statat, symlinkat, unlinkat,
 };
 use rustix::io::Errno;
 
@@ -67,7 +67,7 @@ impl Tree {
         let mut file = File::from(file);
         fill(&mut file, content)?;
         if let Some((user, group)) = meta.owner {
-            fchown(&file, Some(user_id(user)), Some(group_id(group)))?;
+            fchown(&file, Some(Uid::from_raw(user)), Some(Gid::from_raw(group)))?;
         }
         // After the owner, whose change takes bits away.
         fchmod(&file, mode_of(meta.mode))?;
@@ -85,7 +85,7 @@ impl Tree {
         let directory = self.cleared(above, name)?;
         symlinkat(target, directory, name)?;
         if let Some((user, group)) = meta.owner {
-            let (user, group) = (Some(user_id(user)), Some(group_id(group)));
+            let (user, group) = (Some(Uid::from_raw(user)), Some(Gid::from_raw(group)));
             chownat(directory, name, user, group, AtFlags::SYMLINK_NOFOLLOW)?;
         }
         // What leads through it leads elsewhere now.
@@ -132,7 +132,7 @@ impl Tree {
                 continue;
             }
             if let Some((user, group)) = meta.owner {
-                let (user, group) = (Some(user_id(user)), Some(group_id(group)));
+                let (user, group) = (Some(Uid::from_raw(user)), Some(Gid::from_raw(group)));
                 chownat(directory, name, user, group, AtFlags::SYMLINK_NOFOLLOW)?;
             }
             chmodat(directory, name, mode_of(meta.mode | own), AtFlags::empty())?;
@@ -235,12 +235,4 @@ fn times(modified: u64) -> Timestamps {
 
 fn mode_of(mode: u32) -> Mode {
     Mode::from_raw_mode(mode as rustix::fs::RawMode)
-}
-
-fn user_id(id: u32) -> rustix::fs::Uid {
-    rustix::fs::Uid::from_raw(id)
-}
-
-fn group_id(id: u32) -> rustix::fs::Gid {
-    rustix::fs::Gid::from_raw(id)
 }
