@@ -7,7 +7,7 @@ use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, no_conversion, raise};
 use super::super::value::Value;
 use super::arguments::{arity, need, one};
-use super::array::blocks::{self, Answer};
+use super::array::blocks;
 use super::pairs::{Pairs, dig, get, insert};
 
 fn pairs_of(value: &Value) -> Eval<Pairs> {
@@ -47,12 +47,7 @@ pub fn call(
         let list = machine.array(list);
         return machine.call(&list, name, args, block).map(Some);
     }
-    Ok(match blocks::each(machine, &list, message)? {
-        None => None,
-        Some(Answer::List(list)) => Some(machine.array(list)),
-        Some(Answer::Same) => Some(Value::Hash(this.clone())),
-        Some(Answer::Value(value)) => Some(value),
-    })
+    blocks::each(machine, &Value::Hash(this.clone()), &list, message)
 }
 
 fn asked(machine: &mut Machine, map: &Pairs, message: Message) -> Eval<Option<Value>> {

@@ -6,7 +6,7 @@ use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, raise};
 use super::super::value::Value;
 use super::arguments::{count, int, need, one};
-use super::array::blocks::{self, Answer};
+use super::array::blocks;
 use super::lists::{Ends, of_range};
 
 fn covers(range: &Ends, value: &Value) -> bool {
@@ -104,18 +104,14 @@ const AS_LISTS: [&str; 15] = [
 fn of_values(machine: &mut Machine, range: &Ends, message: Message) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
     let list = of_range(machine, range)?;
-    let value = match blocks::each(machine, &list, message) {
-        Ok(Some(Answer::List(list))) => machine.array(list),
-        Ok(Some(Answer::Same)) => Value::Range(range.clone()),
-        Ok(Some(Answer::Value(value))) => value,
+    match blocks::each(machine, &Value::Range(range.clone()), &list, message) {
         Ok(None) | Err(super::super::stop::Stop::Beyond(_)) => {
             if !AS_LISTS.contains(&name) {
                 return Ok(None);
             }
             let list = machine.array(list);
-            machine.call(&list, name, args, block)?
+            machine.call(&list, name, args, block).map(Some)
         }
-        Err(stop) => return Err(stop),
-    };
-    Ok(Some(value))
+        result => result,
+    }
 }

@@ -67,37 +67,28 @@ pub fn call(
         }
         _ => {
             let list = this.borrow().clone();
-            match each(machine, &list, message)? {
-                None => Ok(None),
-                Some(Answer::List(list)) => Ok(Some(machine.array(list))),
-                Some(Answer::Same) => Ok(Some(Value::Array(this.clone()))),
-                Some(Answer::Value(value)) => Ok(Some(value)),
-            }
+            each(machine, &Value::Array(this.clone()), &list, message)
         }
     }
 }
 
-/// What a method on each value gives.
-pub enum Answer {
-    /// A new list.
-    List(Vec<Value>),
-    /// What it was called on.
-    Same,
-    Value(Value),
-}
-
-/// Calls a method that lists, maps and ranges have in common, on their values.
-pub fn each(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+/// Calls a method that lists, maps and ranges have in common. `list` has the values of `receiver`.
+pub fn each(
+    machine: &mut Machine,
+    receiver: &Value,
+    list: &[Value],
+    message: Message,
+) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
     if block.is_none() && args.is_empty() && WAITING.contains(&name) {
         let list = machine.array(list.to_vec());
         let waiting = Value::Enumerator(Rc::new((list, name.into())));
-        return Ok(Some(Answer::Value(waiting)));
+        return Ok(Some(waiting));
     }
-    if let Some(answer) = mapped(machine, list, message)? {
-        return Ok(Some(answer));
+    if let Some(values) = mapped(machine, list, message)? {
+        return Ok(Some(machine.array(values)));
     }
-    grouped(machine, list, message)
+    grouped(machine, receiver, list, message)
 }
 
 fn yield_one(machine: &mut Machine, block: &Rc<Proc>, value: &Value) -> Eval {
@@ -140,9 +131,9 @@ fn filter(
     Ok(kept)
 }
 
-fn mapped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+fn mapped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Vec<Value>>> {
     let Message { name, args, block } = message;
-    Ok(Some(Answer::List(match name {
+    Ok(Some(match name {
         "map" | "collect" => yield_all(machine, list, need(block, name)?)?,
         "flat_map" | "collect_concat" => {
             let block = need(block, name)?;
@@ -192,7 +183,7 @@ fn mapped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Optio
             Some(block) => return chosen(machine, list, name, block),
             None => return Ok(None),
         },
-    })))
+    }))
 }
 
 /// Methods that give some of the values, or all in another order.
@@ -201,8 +192,8 @@ fn chosen(
     list: &[Value],
     name: &str,
     block: &Rc<Proc>,
-) -> Eval<Option<Answer>> {
-    Ok(Some(Answer::List(match name {
+) -> Eval<Option<Vec<Value>>> {
+    Ok(Some(match name {
         "take_while" | "drop_while" => {
             let place = position(machine, list, block, false)?.unwrap_or(list.len());
             if name == "take_while" {
@@ -233,7 +224,7 @@ fn chosen(
             kept
         }
         _ => return Ok(None),
-    })))
+    }))
 }
 
 /// The values with what the block gives for each, in the order of that.
@@ -284,22 +275,27 @@ fn parts(machine: &mut Machine, list: &[Value], name: &str, args: &[Value]) -> E
         .collect())
 }
 
-fn grouped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+fn grouped(
+    machine: &mut Machine,
+    receiver: &Value,
+    list: &[Value],
+    message: Message,
+) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
-    Ok(Some(Answer::Value(match name {
+    Ok(Some(match name {
         "each_with_index" => {
             let block = need(block, name)?;
             for (index, value) in list.iter().enumerate() {
                 machine.yield_to(block, &[value.clone(), Value::len(index)])?;
             }
-            return Ok(Some(Answer::Same));
+            receiver.clone()
         }
         "each_slice" | "each_cons" => {
             let block = need(block, name)?;
             for part in parts(machine, list, name, args)? {
                 machine.yield_to(block, &[part])?;
             }
-            return Ok(Some(Answer::Same));
+            receiver.clone()
         }
         "each_with_object" => {
             let block = need(block, name)?;
@@ -312,13 +308,13 @@ fn grouped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Opti
         "inject" | "reduce" => inject(machine, list, args, block)?,
         "group_by" | "tally" | "to_h" => return hashed(machine, list, name, block),
         _ => return found(machine, list, message),
-    })))
+    }))
 }
 
 /// Methods that look for values, or make one value of all.
-fn found(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+fn found(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
-    Ok(Some(Answer::Value(match name {
+    Ok(Some(match name {
         "find" | "detect" | "index" | "find_index" => {
             let place = position(machine, list, need(block, name)?, true)?;
             match name {
@@ -346,13 +342,13 @@ fn found(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option
             }
         }
         _ => return summed(machine, list, message),
-    })))
+    }))
 }
 
 /// Methods that make one value of what the block gives.
-fn summed(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+fn summed(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
-    Ok(Some(Answer::Value(match name {
+    Ok(Some(match name {
         "sum" => {
             let block = need(block, name)?;
             let mut sum = args.first().cloned().unwrap_or(Value::Int(0));
@@ -372,12 +368,12 @@ fn summed(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Optio
             end.map_or(Value::Nil, |(_, value)| value.clone())
         }
         _ => return Ok(None),
-    })))
+    }))
 }
 
 /// Methods that make a map.
-fn hashed(machine: &mut Machine, list: &[Value], name: &str, block: Blk) -> Eval<Option<Answer>> {
-    Ok(Some(Answer::Value(match name {
+fn hashed(machine: &mut Machine, list: &[Value], name: &str, block: Blk) -> Eval<Option<Value>> {
+    Ok(Some(match name {
         "group_by" => {
             let block = need(block, name)?;
             let mut groups: Vec<(Value, Vec<Value>)> = Vec::new();
@@ -410,7 +406,7 @@ fn hashed(machine: &mut Machine, list: &[Value], name: &str, block: Blk) -> Eval
             pairs::from_pairs(machine, &pairs)?
         }
         _ => return Ok(None),
-    })))
+    }))
 }
 
 fn inject(machine: &mut Machine, list: &[Value], args: &[Value], block: Blk) -> Eval {
