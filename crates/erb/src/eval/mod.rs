@@ -163,7 +163,7 @@ impl Machine<'_> {
     fn regex(&mut self, pieces: &[Piece], flags: &str) -> Eval {
         let source = self.pieces(pieces)?;
         self.charge(64 * source.len())?;
-        methods::regex::compile(&source, flags)
+        methods::regex::compile(&source, flags).map(Value::Regex)
     }
 
     /// Values of a list, `*` spread.

@@ -112,7 +112,9 @@ pub fn call(
                 .is_some_and(|flag| matches!(flag, Value::Bool(true) | Value::Int(1)));
             match &args[0] {
                 Value::Str(source) => {
-                    regex::compile(&source.borrow(), if insensitive { "i" } else { "" }).map(Some)
+                    let pattern =
+                        regex::compile(&source.borrow(), if insensitive { "i" } else { "" })?;
+                    Ok(Some(Value::Regex(pattern)))
                 }
                 other => Ok(Some(other.clone())),
             }

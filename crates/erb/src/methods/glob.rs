@@ -1,10 +1,11 @@
 //! `Dir.glob`.
 
 use std::path::Path;
+use std::rc::Rc;
 
 use super::super::machine::Machine;
 use super::super::stop::{Eval, Stop};
-use super::super::value::Value;
+use super::super::value::Pattern;
 use super::regex;
 
 /// How many directories a pattern may look at.
@@ -99,7 +100,7 @@ fn walk(
     let folder = machine
         .environment
         .resolve(if base.is_empty() { "." } else { &base });
-    let matcher = matcher(part)?;
+    let pattern = matcher(part)?;
     for name in names(&folder) {
         machine.charge(name.len())?;
         let path = below(&name);
@@ -110,13 +111,10 @@ fn walk(
             }
             continue;
         }
-        let Value::Regex(pattern) = &matcher else {
-            continue;
-        };
         let hidden = name.starts_with('.') && !part.starts_with('.');
         if !hidden
             && (rest.is_empty() || directory)
-            && regex::search(machine, pattern, &name, 0)?.is_some()
+            && regex::search(machine, &pattern, &name, 0)?.is_some()
         {
             walk(machine, path, rest, looked, found)?;
         }
@@ -134,7 +132,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 /// The regular expression for one part of a path.
-fn matcher(part: &str) -> Eval {
+fn matcher(part: &str) -> Eval<Rc<Pattern>> {
     let mut source = String::from("\\A");
     let mut chars = part.chars();
     while let Some(c) = chars.next() {

@@ -8,7 +8,7 @@ use super::super::value::{Found, Pattern, Value};
 use super::arguments::{arity, index, need, one, text, wrong};
 
 /// Compiles a regular expression of Ruby's.
-pub fn compile(source: &str, flags: &str) -> Eval {
+pub fn compile(source: &str, flags: &str) -> Eval<Rc<Pattern>> {
     // Lines end `^` and `$` always; Ruby's `m` lets the dot match line ends.
     let mut options = String::from("m");
     options.extend(flags.contains('i').then_some('i'));
@@ -16,11 +16,11 @@ pub fn compile(source: &str, flags: &str) -> Eval {
     options.extend(flags.contains('m').then_some('s'));
     let regex = fancy_regex::Regex::new(&format!("(?{options}){}", translated(source)));
     match regex {
-        Ok(regex) => Ok(Value::Regex(Rc::new(Pattern {
+        Ok(regex) => Ok(Rc::new(Pattern {
             source: source.into(),
             flags: flags.into(),
             regex,
-        }))),
+        })),
         Err(_) => beyond(format!("the regular expression /{source}/")),
     }
 }
@@ -67,22 +67,16 @@ fn translated(source: &str) -> String {
 
 /// A regular expression, or the literal text as one.
 pub fn pattern(value: &Value) -> Eval<Rc<Pattern>> {
-    let compiled = match value {
-        Value::Regex(pattern) => return Ok(pattern.clone()),
-        Value::Str(text) => compile(&text.borrow(), "")?,
-        other => {
-            return raise(
-                "TypeError",
-                format!(
-                    "wrong argument type {} (expected Regexp)",
-                    other.described()
-                ),
-            );
-        }
-    };
-    match compiled {
-        Value::Regex(pattern) => Ok(pattern),
-        _ => beyond("such a pattern"),
+    match value {
+        Value::Regex(pattern) => Ok(pattern.clone()),
+        Value::Str(text) => compile(&text.borrow(), ""),
+        other => raise(
+            "TypeError",
+            format!(
+                "wrong argument type {} (expected Regexp)",
+                other.described()
+            ),
+        ),
     }
 }
 
