@@ -80,11 +80,11 @@ pub fn unique(machine: &mut Machine, list: Vec<Value>) -> Eval<Vec<Value>> {
 
 /// The list in the order of `compare`, which may fail and need not make sense; equal values keep
 /// their order.
-pub fn sorted(
+pub fn sorted<T>(
     machine: &mut Machine,
-    mut list: Vec<Value>,
-    compare: &mut dyn FnMut(&mut Machine, &Value, &Value) -> Eval<Ordering>,
-) -> Eval<Vec<Value>> {
+    mut list: Vec<T>,
+    compare: &mut dyn FnMut(&mut Machine, &T, &T) -> Eval<Ordering>,
+) -> Eval<Vec<T>> {
     if list.len() < 2 {
         return Ok(list);
     }

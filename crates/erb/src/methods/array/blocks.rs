@@ -232,16 +232,11 @@ fn keyed(machine: &mut Machine, list: &[Value], block: &Rc<Proc>) -> Eval<Vec<(V
     let mut pairs = Vec::new();
     for value in list {
         let key = yield_one(machine, block, value)?;
-        pairs.push(machine.array(vec![key, value.clone()]));
+        pairs.push((key, value.clone()));
     }
-    let part = |pair: &Value, at: usize| spread(pair).swap_remove(at);
-    let ordered = sorted(machine, pairs, &mut |_, left, right| {
-        object::order(&part(left, 0), &part(right, 0))
-    })?;
-    Ok(ordered
-        .iter()
-        .map(|pair| (part(pair, 0), part(pair, 1)))
-        .collect())
+    sorted(machine, pairs, &mut |_, (left, _), (right, _)| {
+        object::order(left, right)
+    })
 }
 
 /// Pairs with an index, or groups of neighbours.
