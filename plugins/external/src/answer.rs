@@ -1,5 +1,6 @@
 //! What a provider says: documents and events of the protocol.
 
+use banquet_sdk::CaseStatus;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -86,7 +87,7 @@ pub enum Level {
 
 #[derive(Clone, Debug, Deserialize)]
 pub struct Ended {
-    pub status: Status,
+    pub status: CaseStatus,
     pub message: Option<String>,
     pub exit_code: Option<i32>,
     #[serde(default)]
@@ -96,13 +97,4 @@ pub struct Ended {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Noted {
     pub provider: Option<Value>,
-}
-
-/// How a run ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Status {
-    Passed,
-    Failed,
-    Skipped,
 }

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use banquet_macros::async_trait;
-use banquet_sdk::{Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream};
+use banquet_sdk::{
+    CaseStatus, Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream,
+};
 use banquet_sdk_tools::shell::script;
 use banquet_system::Secrets;
 use banquet_system::os::on_path;
@@ -12,7 +14,7 @@ use banquet_system::process::{self, Collect, MAX_LINE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::answer::{Capabilities, Ended, Event, Level, Message, Status, Validation, What};
+use crate::answer::{Capabilities, Ended, Event, Level, Message, Validation, What};
 use crate::config::Config;
 use crate::environment::Environment;
 use crate::request::{VERSION, request, transport_type};
@@ -132,8 +134,8 @@ impl<'a> Provider<'a> {
             .ended
             .ok_or_else(|| self.wrong("it ended without a result"))?;
         match ended.status {
-            Status::Passed | Status::Skipped => Ok(ended.state.provider),
-            Status::Failed => {
+            CaseStatus::Passed | CaseStatus::Skipped => Ok(ended.state.provider),
+            CaseStatus::Failed => {
                 let why = ended.message.unwrap_or_else(|| "it did not say why".into());
                 let name = &self.name;
                 let mut error = Error::action(
