@@ -1,10 +1,9 @@
 //! The workstation as an instance.
 
 use banquet_sdk::{
-    Capabilities, Context, Driver, PluginInfo, Result, Routes, State, Status, Stdin, async_trait,
+    Capabilities, Context, Driver, PluginInfo, Result, Routes, State, Status, async_trait,
 };
-use banquet_sdk_tools::shell::script;
-use banquet_system::process;
+use banquet_sdk_tools::tool;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -78,11 +77,5 @@ async fn run(cx: &Context, key: &str, command: Option<String>) -> Result<()> {
         return Ok(());
     };
     cx.note(format!("{key}: {command}")).await;
-    process::run(
-        script::local_command(cx, &command)?,
-        &Stdin::Empty,
-        &*cx.output,
-    )
-    .await?
-    .into_result(key)
+    tool::run_locally(cx, key, &command).await
 }
