@@ -96,14 +96,3 @@ pub(crate) fn agent_socket(value: &str, home: Option<&Path>) -> Option<PathBuf> 
     let service = has_service.then(|| r"\\.\pipe\openssh-ssh-agent".into());
     socket.or(service).map(PathBuf::from)
 }
-
-impl std::fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Credentials")
-            .field("configured_keys", &self.configured_keys)
-            .field("other_keys", &self.other_keys)
-            .field("agent", &self.agent)
-            .field("password", &self.password.is_some())
-            .finish_non_exhaustive()
-    }
-}

@@ -46,7 +46,7 @@ pub(crate) struct Target {
 }
 
 /// One host to log in to.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(crate) struct Hop {
     pub host: String,
     pub port: u16,
