@@ -23,6 +23,28 @@ const SETTLE: Duration = Duration::from_secs(5);
 const REMOVAL: Duration = Duration::from_secs(60);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
+/// Containers or networks, with the words of `docker` that list and remove them.
+#[derive(Clone, Copy)]
+pub struct Kind {
+    pub noun: &'static str,
+    list: &'static [&'static str],
+    name_column: &'static str,
+    remove: &'static [&'static str],
+}
+
+pub const CONTAINER: Kind = Kind {
+    noun: "container",
+    list: &["ps", "-a"],
+    name_column: "{{.Names}}",
+    remove: &["rm", "-f", "-v"],
+};
+pub const NETWORK: Kind = Kind {
+    noun: "network",
+    list: &["network", "ls"],
+    name_column: "{{.Name}}",
+    remove: &["network", "rm"],
+};
+
 /// A container or a network of this program.
 #[derive(Clone, Debug)]
 pub struct Found {
@@ -51,19 +73,10 @@ pub async fn version() -> Result<String> {
     docker(&["version", "--format", "{{.Server.Version}}"]).await
 }
 
-/// Containers that these words of `docker ps` choose.
-pub async fn containers(filter: Vec<String>) -> Result<Vec<Found>> {
-    list(&["ps", "-a"], "{{.Names}}", filter).await
-}
-
-/// Networks that these words of `docker network ls` choose.
-pub async fn networks(filter: Vec<String>) -> Result<Vec<Found>> {
-    list(&["network", "ls"], "{{.Name}}", filter).await
-}
-
-async fn list(words: &[&str], name: &str, filter: Vec<String>) -> Result<Vec<Found>> {
-    let format = format!("{name}{COLUMNS}");
-    let words = [words, &["--no-trunc", "--format", &format]].concat();
+/// The containers or networks that the words of `filter` choose.
+pub async fn list(kind: Kind, filter: Vec<String>) -> Result<Vec<Found>> {
+    let format = format!("{}{COLUMNS}", kind.name_column);
+    let words = [kind.list, &["--no-trunc", "--format", &format]].concat();
     let mut words: Vec<String> = words.into_iter().map(str::to_owned).collect();
     words.extend(filter);
     let text = docker(&words).await;
@@ -92,12 +105,7 @@ fn row(line: &str) -> Option<Found> {
 /// Removes the containers of the instance that Vagrant does not know under `known`, until Docker
 /// lists none.
 pub async fn remove_others(cx: &Context, identity: &Identity, known: Option<&str>) -> Result<()> {
-    remove_listed(cx, CONTAINERS, || async {
-        let mut found = containers(labels::instance_filter(identity)).await?;
-        found.retain(|it| Some(it.id.as_str()) != known);
-        Ok(found)
-    })
-    .await
+    remove(cx, CONTAINER, labels::instance_filter(identity), known).await
 }
 
 /// Removes the containers of the instance, and with `late` those that a call which was cut off had
@@ -106,62 +114,37 @@ pub async fn remove_leftovers(cx: &Context, late: bool) -> Result<()> {
     let until = Instant::now() + SETTLE;
     let filter = || labels::instance_filter(&cx.identity);
     // Most often nothing comes.
-    while late && containers(filter()).await?.is_empty() && Instant::now() < until {
+    while late && list(CONTAINER, filter()).await?.is_empty() && Instant::now() < until {
         tokio::time::sleep(ASK_AGAIN).await;
     }
     remove_others(cx, &cx.identity, None).await
 }
 
-/// Removes one container with its own volumes, until Docker does not list it any more.
-pub async fn remove_container(cx: &Context, id: &str) -> Result<()> {
-    let filter = ["--filter".to_owned(), format!("id={id}")];
-    remove_listed(cx, CONTAINERS, || containers(filter.to_vec())).await
-}
-
-/// Removes one network, until Docker does not list it any more.
-pub async fn remove_network(cx: &Context, id: &str) -> Result<()> {
-    let filter = ["--filter".to_owned(), format!("id={id}")];
-    remove_listed(cx, NETWORKS, || networks(filter.to_vec())).await
-}
-
-/// Removes the networks of a cluster, until Docker lists none.
-pub async fn remove_networks(cx: &Context, cluster: &str) -> Result<()> {
-    remove_listed(cx, NETWORKS, || {
-        networks(labels::cluster_filter(&cx.identity, cluster))
-    })
-    .await
-}
-
-/// Containers or networks: their name in messages, and the words that remove one.
-type Things = (&'static str, &'static [&'static str]);
-const CONTAINERS: Things = ("containers", &["rm", "-f", "-v"]);
-const NETWORKS: Things = ("networks", &["network", "rm"]);
-
-/// Removes what `list` finds until it finds nothing: Docker lists what it is still making, and says
-/// of it that there is no such thing.
-async fn remove_listed<L>(cx: &Context, (what, words): Things, list: impl Fn() -> L) -> Result<()>
-where
-    L: Future<Output = Result<Vec<Found>>>,
-{
-    let ids = || async { Ok(list().await?.into_iter().map(|it| it.id).collect()) };
-    removal::remove_listed(
-        cx,
-        what,
-        REMOVAL,
-        ids,
-        |id| async move { remove(&[words, &[id.as_str()]].concat(), "remove what is left").await },
-        |id| async move {
-            let short = &id[..id.len().min(12)];
-            cx.note(format!("removing from the {what}: {short}")).await;
-        },
-    )
-    .await
-}
-
-/// Gone already, or being removed by another call, is success.
-async fn remove(words: &[&str], what: &str) -> Result<()> {
-    let harmless = ["No such", "not found", "already in progress"];
-    tolerating(&harmless, words, what).await
+/// Removes what `filter` chooses, except for the id `kept`, until Docker lists none. Docker lists
+/// what it is still making, and says of it that there is no such thing.
+pub async fn remove(
+    cx: &Context,
+    kind: Kind,
+    filter: Vec<String>,
+    kept: Option<&str>,
+) -> Result<()> {
+    let what = &format!("{}s", kind.noun);
+    let list_ids = || async {
+        let found = list(kind, filter.clone()).await?;
+        let ids = found.into_iter().map(|found| found.id);
+        Ok(ids.filter(|id| Some(id.as_str()) != kept).collect())
+    };
+    let remove_one = |id: String| async move {
+        // It may be gone already, or another call may be removing it.
+        let harmless = ["No such", "not found", "already in progress"];
+        let words = [kind.remove, &[id.as_str()]].concat();
+        tolerating(&harmless, &words, "remove what is left").await
+    };
+    let note = |id: String| async move {
+        let short = &id[..id.len().min(12)];
+        cx.note(format!("removing from the {what}: {short}")).await;
+    };
+    removal::remove_listed(cx, what, REMOVAL, list_ids, remove_one, note).await
 }
 
 /// Runs Docker; an error that contains one of `harmless` is success.

@@ -7,7 +7,7 @@ use crate::environment::{Environment, Hold};
 use crate::machine::{self, Place};
 use crate::record::{Record, Turn};
 use crate::settings::Settings;
-use crate::{docker, errors, leases, vagrantfile};
+use crate::{docker, errors, labels, leases, vagrantfile};
 
 /// Removes the machine that the state or the records know, and every container that bears the
 /// instance's labels.
@@ -89,7 +89,8 @@ pub async fn dissolve(cx: &Context, settings: &Settings, cluster: &str) -> Resul
     let environment: Environment = machine::environment(cx, cluster);
     let made = environment.network()?.is_some_and(|network| network.made);
     if made || settings.is_docker() {
-        docker::remove_networks(cx, cluster).await?;
+        let filter = labels::cluster_filter(&cx.identity, cluster);
+        docker::remove(cx, docker::NETWORK, filter, None).await?;
     }
     if environment.root.is_dir() {
         let _held = environment.hold(cx, Hold::Alone).await?;

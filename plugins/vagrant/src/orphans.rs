@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use banquet_sdk::{Context, Orphan, Result};
 
 use crate::command::{self, Vagrant};
-use crate::docker::{self, Found};
+use crate::docker::{self, CONTAINER, Kind, NETWORK};
 use crate::environment::Environment;
 use crate::labels;
 use crate::settings::Settings;
@@ -14,7 +14,7 @@ use crate::settings::Settings;
 /// Containers and networks with labels of ours, and machines of other providers that Vagrant knows
 /// in environments of ours. Of projects whose `.kitchen` is gone only the former are found.
 pub async fn list(cx: &Context, settings: &Settings) -> Result<Vec<Orphan>> {
-    let found = async { Ok([containers().await?, networks().await?].concat()) };
+    let found = async { Ok([labelled(CONTAINER).await?, labelled(NETWORK).await?].concat()) };
     let found = command::answer(cx, "docker", found);
     if settings.is_docker() {
         return found.await;
@@ -24,41 +24,32 @@ pub async fn list(cx: &Context, settings: &Settings) -> Result<Vec<Orphan>> {
     Ok([found.unwrap_or_default(), machines?].concat())
 }
 
-const CONTAINER: &str = "container";
-const NETWORK: &str = "network";
-
-async fn containers() -> Result<Vec<Orphan>> {
-    let found = docker::containers(labels::any()).await?.into_iter();
-    Ok(found.map(|found| labelled(CONTAINER, found)).collect())
-}
-
-async fn networks() -> Result<Vec<Orphan>> {
-    let found = docker::networks(labels::any()).await?.into_iter();
-    Ok(found.map(|found| labelled(NETWORK, found)).collect())
-}
-
-fn labelled(kind: &str, found: Found) -> Orphan {
-    Orphan {
-        age: age_of(&found.created),
-        names: vec![found.name.clone(), found.id],
-        ..Orphan::new(found.identity, format!("{kind} {} of vagrant", found.name))
-    }
+async fn labelled(kind: Kind) -> Result<Vec<Orphan>> {
+    let all = docker::list(kind, labels::any()).await?;
+    let orphans = all.into_iter().map(|found| {
+        let resource = format!("{} {} of vagrant", kind.noun, found.name);
+        Orphan {
+            age: age_of(&found.created),
+            names: vec![found.name, found.id],
+            ..Orphan::new(found.identity, resource)
+        }
+    });
+    Ok(orphans.collect())
 }
 
 /// Removes a container or a network that was listed, if it still is what was listed. Other
 /// machines only Vagrant itself can remove.
 pub async fn reclaim(cx: &Context, orphan: &Orphan) -> Result<bool> {
-    let kind = orphan.resource.split(' ').next().unwrap_or_default();
-    let now = match kind {
-        CONTAINER => containers().await?,
-        NETWORK => networks().await?,
-        _ => return Ok(false),
+    let noun = orphan.resource.split(' ').next().unwrap_or_default();
+    let mut kinds = [CONTAINER, NETWORK].into_iter();
+    let Some(kind) = kinds.find(|kind| kind.noun == noun) else {
+        return Ok(false);
     };
+    let now = labelled(kind).await?;
     let same = |it: &&Orphan| it.identity == orphan.identity && it.names == orphan.names;
-    match (kind, now.iter().find(same).and_then(|it| it.names.last())) {
-        (_, None) => {}
-        (CONTAINER, Some(id)) => docker::remove_container(cx, id).await?,
-        (_, Some(id)) => docker::remove_network(cx, id).await?,
+    if let Some(id) = now.iter().find(same).and_then(|found| found.names.last()) {
+        let filter = vec!["--filter".to_owned(), format!("id={id}")];
+        docker::remove(cx, kind, filter, None).await?;
     }
     Ok(true)
 }
