@@ -301,5 +301,5 @@ async fn remove_shared(
     settings: &Settings,
 ) -> Result<()> {
     key::remove(account, cx, owner).await?;
-    group::remove(account, cx, owner, settings).await
+    group::remove(account, cx, settings, owner.shared()).await
 }

@@ -204,29 +204,9 @@ pub async fn list(account: &Account, filters: Vec<Filter>) -> Result<Vec<Securit
     Ok(answer.security_groups.unwrap_or_default())
 }
 
-/// Removes every group of `owner`.
-pub async fn remove(
-    account: &Account,
-    cx: &Context,
-    owner: &Owner,
-    settings: &Settings,
-) -> Result<()> {
-    remove_listed(account, cx, settings, owner.shared()).await
-}
-
-/// Removes a group.
-pub async fn remove_one(
-    account: &Account,
-    cx: &Context,
-    settings: &Settings,
-    id: &str,
-) -> Result<()> {
-    remove_listed(account, cx, settings, vec![filter("group-id", [id])]).await
-}
-
 /// Removes the groups that pass these filters, until EC2 lists none. It holds on to a group for a
 /// while after its last machine went.
-async fn remove_listed(
+pub async fn remove(
     account: &Account,
     cx: &Context,
     settings: &Settings,

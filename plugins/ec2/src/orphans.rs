@@ -86,7 +86,10 @@ pub async fn reclaim(
     };
     match found.resource.strip_suffix(&format!(" {name}")) {
         Some(MACHINE) => machine::remove_one(account, cx, settings, name).await,
-        Some(GROUP) => group::remove_one(account, cx, settings, name).await,
+        Some(GROUP) => {
+            let by_id = vec![tags::filter("group-id", [name])];
+            group::remove(account, cx, settings, by_id).await
+        }
         Some(IMAGE) => snapshot::remove(account, name).await,
         _ => key::remove_one(account, cx, name).await,
     }
