@@ -201,15 +201,8 @@ impl Driver for Metal {
         );
         results.push(netboot::find_program(cx, &settings).map(drop));
         results.push(netboot::find_loaders(cx, &settings.boot).map(drop));
-        let finding = |error: Error| Finding {
-            message: error.message,
-            advice: error.hints.join(" "),
-        };
-        Ok(results
-            .into_iter()
-            .filter_map(Result::err)
-            .map(finding)
-            .collect())
+        let errors = results.into_iter().filter_map(Result::err);
+        Ok(errors.map(Finding::from).collect())
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
