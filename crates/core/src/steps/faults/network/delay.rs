@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banquet_sdk::LinkFault;
 use banquet_sdk::wording::time;
 
 use super::narrowed::{OPTIONAL_SIDES, PORT, narrow};
@@ -56,10 +55,6 @@ impl NetworkFault for Delay {
             delay: Some(banquet_sdk::Delay { by, jitter }),
             ..LinkEffect::default()
         }
-    }
-
-    fn needs(&self) -> &'static [LinkFault] {
-        &[LinkFault::Delay]
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {

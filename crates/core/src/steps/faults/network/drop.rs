@@ -1,6 +1,6 @@
 //! `drop`.
 
-use banquet_sdk::{Filter, LinkFault};
+use banquet_sdk::Filter;
 
 use super::narrowed::{OPTIONAL_SIDES, PORT, narrow, read_peers};
 use super::shared::{NetworkFault, PERCENT, read_percent};
@@ -45,13 +45,6 @@ impl NetworkFault for Loss {
             peers,
             peer_filter: Some(Box::new(move |peer| Filter::Lose(peer, percent))),
             ..LinkEffect::default()
-        }
-    }
-
-    fn needs(&self) -> &'static [LinkFault] {
-        match self.peers {
-            PeerSet::All => &[LinkFault::Drop],
-            _ => &[LinkFault::Filter],
         }
     }
 

@@ -1,7 +1,5 @@
 //! `partition`.
 
-use banquet_sdk::LinkFault;
-
 use super::drop::Loss;
 use super::narrowed::{PORT, narrow};
 use super::shared::NetworkFault;
@@ -45,14 +43,6 @@ impl NetworkFault for Partition {
             peers: PeerSet::OtherGroups,
             is_cut: true,
             ..LinkEffect::default()
-        }
-    }
-
-    fn needs(&self) -> &'static [LinkFault] {
-        if self.is_one_way {
-            &[LinkFault::Filter]
-        } else {
-            &[LinkFault::Cut]
         }
     }
 }

@@ -1,9 +1,9 @@
 //! `reorder`.
 
-use banquet_sdk::{Filter, LinkFault};
+use banquet_sdk::Filter;
 
 use super::narrowed::{OPTIONAL_SIDES, PORT, narrow};
-use super::shared::{NEEDS_QUEUE, NetworkFault, PERCENT, read_percent};
+use super::shared::{NetworkFault, PERCENT, read_percent};
 use crate::step::*;
 
 #[derive(Serialize, Deserialize)]
@@ -35,10 +35,6 @@ impl NetworkFault for Reorder {
             filter: Some(Filter::Reorder(self.percent)),
             ..LinkEffect::default()
         }
-    }
-
-    fn needs(&self) -> &'static [LinkFault] {
-        NEEDS_QUEUE
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {

@@ -9,11 +9,6 @@ use crate::step::*;
 pub(crate) trait NetworkFault: Send + Sync + 'static {
     fn effect(&self) -> LinkEffect;
 
-    /// The abilities that the driver must have.
-    fn needs(&self) -> &'static [LinkFault] {
-        &[LinkFault::Filter]
-    }
-
     /// See [`DescribeFault::keys`].
     fn keys(&self) -> Vec<(&'static str, String)> {
         Vec::new()
@@ -31,7 +26,7 @@ impl<T: NetworkFault> DescribeFault for T {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        self.needs()
+        list_needs(&self.effect())
             .iter()
             .try_for_each(|it| abilities.require_link(*it))
     }
@@ -64,8 +59,21 @@ impl<T: NetworkFault + StoredKind + Serialize> Fault for T {
     }
 }
 
-/// For a filter that works in the queue which also delays packets.
-pub(super) const NEEDS_QUEUE: &[LinkFault] = &[LinkFault::Filter, LinkFault::Delay];
+/// The abilities that the driver must have.
+fn list_needs(effect: &LinkEffect) -> &'static [LinkFault] {
+    if effect.is_cut {
+        &[LinkFault::Cut]
+    } else if effect.delay.is_some() {
+        &[LinkFault::Delay]
+    } else if effect.loss.is_some() {
+        &[LinkFault::Drop]
+    } else if effect.disturbs() {
+        // Such a filter works in the queue which also delays packets.
+        &[LinkFault::Filter, LinkFault::Delay]
+    } else {
+        &[LinkFault::Filter]
+    }
+}
 
 pub(super) const PERCENT: Key = key! {
     /// Percentage of the packets, above 0 and up to 100.
