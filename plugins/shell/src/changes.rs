@@ -4,36 +4,33 @@ use std::sync::{Mutex, PoisonError};
 
 use banquet_sdk::{Changes, Line, Output, Stream, async_trait};
 
-/// Hands lines on, except for those of standard output between two marks.
+/// Hands lines on, except for what follows a mark in standard output.
+///
+/// Each change has its own mark, because a background process of the script can print between two of them.
 pub struct Sieve<'a> {
     mark: &'a str,
     output: &'a dyn Output,
-    kept: Mutex<Kept>,
-}
-
-#[derive(Default)]
-struct Kept {
-    marks: usize,
-    lines: Vec<String>,
+    /// None until the first mark.
+    changes: Mutex<Option<Vec<String>>>,
 }
 
 impl<'a> Sieve<'a> {
     /// A sieve before `output`.
     pub fn new(mark: &'a str, output: &'a dyn Output) -> Self {
-        let kept = Mutex::default();
-        Self { mark, output, kept }
+        Self {
+            mark,
+            output,
+            changes: Mutex::default(),
+        }
     }
 
-    /// What was between the marks; unknown where there were none.
+    /// What followed the marks; unknown if there were none.
     pub fn changes(self) -> Changes {
-        let kept = self
-            .kept
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
-        match (kept.marks, kept.lines.is_empty()) {
-            (0, _) => Changes::Unknown,
-            (_, true) => Changes::Unchanged,
-            (_, false) => Changes::Changed(kept.lines),
+        let changes = self.changes.into_inner();
+        match changes.unwrap_or_else(PoisonError::into_inner) {
+            None => Changes::Unknown,
+            Some(changes) if changes.is_empty() => Changes::Unchanged,
+            Some(changes) => Changes::Changed(changes),
         }
     }
 
@@ -42,21 +39,16 @@ impl<'a> Sieve<'a> {
         if line.stream != Stream::Out {
             return Some(line);
         }
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let inside = kept.marks == 1;
-        // Before the first mark there may be an unfinished line, before the second a last change.
-        let marked = line.text.strip_suffix(self.mark).map(str::len);
-        if let Some(length) = marked {
-            kept.marks += 1;
-            line.text.truncate(length);
+        let Some((unfinished, change)) = line.text.split_once(self.mark) else {
+            return Some(line);
+        };
+        let mut changes = self.changes.lock().unwrap_or_else(PoisonError::into_inner);
+        let changes = changes.get_or_insert_default();
+        if !change.trim().is_empty() {
+            changes.push(change.to_owned());
         }
-        if inside {
-            if !line.text.trim().is_empty() {
-                kept.lines.push(line.text);
-            }
-            return None;
-        }
-        (marked.is_none() || !line.text.is_empty()).then_some(line)
+        line.text.truncate(unfinished.len());
+        (!line.text.is_empty()).then_some(line)
     }
 }
 
@@ -92,21 +84,24 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn lines_between_marks_are_changes() {
+    async fn texts_after_marks_are_changes() {
         let one = |text: &str| Changes::Changed(vec![text.into()]);
         assert_eq!(sift(&["a", "b"]).await, ("a\nb\n".into(), Changes::Unknown));
         assert_eq!(
-            sift(&["a", "MARK", "MARK"]).await,
+            sift(&["a", "MARK", "MARK "]).await,
             ("a\n".into(), Changes::Unchanged)
         );
         assert_eq!(
-            sift(&["aMARK", "x", "MARK", "b"]).await,
+            sift(&["aMARK", "MARKx", "b"]).await,
             ("a\nb\n".into(), one("x"))
         );
-        assert_eq!(sift(&["MARK", "xMARK"]).await, (String::new(), one("x")));
+    }
+
+    #[tokio::test]
+    async fn output_between_marks_is_not_a_change() {
         assert_eq!(
-            sift(&["MARK", "", "MARK"]).await,
-            (String::new(), Changes::Unchanged)
+            sift(&["MARK", "listening", "MARK"]).await,
+            ("listening\n".into(), Changes::Unchanged)
         );
     }
 }

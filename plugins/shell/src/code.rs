@@ -44,7 +44,7 @@ impl Code {
         }
     }
 
-    /// Runs `work` and prints the changes it declared between two lines `mark`; ends as `work` did.
+    /// Runs `work` and ends as it did. If it wrote the file of changes, a line `mark` follows, and each change after a `mark`.
     pub fn run(&self, work: &Work<'_>, mark: &str) -> String {
         match self.shell {
             Shell::Posix => self.posix(work, mark),
@@ -73,7 +73,8 @@ impl Code {
         };
         format!(
             "{}\n{work}\ncode=$?\nif [ -f {changes} ]; then\n\
-             echo {mark}; cat {changes} 2>/dev/null || as_root cat {changes}; echo {mark}\nfi\n\
+             {{ echo; cat {changes} 2>/dev/null || as_root cat {changes}; echo; }} |\n\
+             while IFS= read -r change; do printf '%s%s\\n' {mark} \"$change\"; done\nfi\n\
              exit $code",
             self.sudo.definition()
         )

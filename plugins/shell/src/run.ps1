@@ -15,6 +15,8 @@ $ErrorActionPreference = 'Continue'
 $kitchenStatus = if ($?) { 0 } elseif ($LASTEXITCODE) { $LASTEXITCODE } else { 1 }
 [IO.File]::Delete($kitchenFile)
 if ([IO.File]::Exists($env:KITCHEN_CHANGES)) {
-    [Console]::Out.WriteLine("$($kitchen.mark)`n$([IO.File]::ReadAllText($env:KITCHEN_CHANGES))$($kitchen.mark)")
+    foreach ($kitchenChange in @('') + [IO.File]::ReadAllLines($env:KITCHEN_CHANGES)) {
+        [Console]::Out.WriteLine("$($kitchen.mark)$kitchenChange")
+    }
 }
 if ($kitchenStatus) { exit $kitchenStatus }

@@ -171,6 +171,14 @@ async fn changes_are_known_by_the_file() {
 }
 
 #[tokio::test]
+async fn output_of_a_background_process_is_not_a_change() {
+    let command = "printf '%s' 'a \\n %s' > $KITCHEN_CHANGES; seq 200000 &";
+    let bench = Bench::new();
+    let converged = bench.converge(json!({"command": command})).await.unwrap();
+    assert_eq!(converged.changes, Changes::Changed(vec!["a \\n %s".into()]));
+}
+
+#[tokio::test]
 async fn sudo_command_and_prefix_stand_before_the_script() {
     let bench = Bench::new()
         .file("s", "echo ran as $AS")
