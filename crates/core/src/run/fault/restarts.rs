@@ -104,7 +104,7 @@ impl<'a> Restartable<'a> {
             .await?)
     }
 
-    /// Like [`Self::track`], for a member that is starting.
+    /// Follows a member that is starting. `known` is the last launch that the job has dealt with.
     pub fn expect_restarts(&self, known: &str) {
         self.job.services.set_starting(self.suite(), true);
         self.job.services.follow(self.suite(), known);

@@ -19,7 +19,7 @@ use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::recorder::Recorder;
 use crate::state::{Broken, ClusterRecord, Ended, Error, HeldFaults, Site, StoredFault};
-pub(in crate::run) use crate::verdict::rules::statistics::Begun;
+use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
 /// written.
