@@ -1,13 +1,13 @@
 //! Where cookbooks come from, and what resolves them.
 
 use std::ffi::OsStr;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, Stdin};
 use banquet_sdk_tools::tool::{Stage, list_directory, local_path, required};
-use banquet_system::{private, process, text};
+use banquet_system::{os, private, process, text};
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
@@ -178,17 +178,9 @@ impl Resolver<'_> {
         let path = self.cx.kitchen_dir.join("cookbooks.lock");
         let file = private::create(&path)?;
         let what = "waiting for others to resolve the project's cookbooks";
-        self.cx
-            .poll(what, ASK_AGAIN, OTHERS, || async {
-                match file.try_lock() {
-                    Ok(()) => Ok(Some(())),
-                    Err(TryLockError::WouldBlock) => Ok(None),
-                    Err(TryLockError::Error(error)) => {
-                        Err(Error::from(error).while_doing(format!("lock {}", path.display())))
-                    }
-                }
-            })
-            .await?;
+        let failed = |error| Error::from(error).while_doing(format!("lock {}", path.display()));
+        let attempt = || async { Ok(os::try_lock(&file).map_err(failed)?.then_some(())) };
+        self.cx.poll(what, ASK_AGAIN, OTHERS, attempt).await?;
         Ok(file)
     }
 
@@ -212,7 +204,7 @@ impl Resolver<'_> {
         let shown = words.first().unwrap_or(&OsStr::new("")).to_string_lossy();
         let shown = format!("{} {shown}", program.display());
         self.cx.note(format!("resolving cookbooks: {shown}")).await;
-        let mut command = banquet_system::os::command(program);
+        let mut command = os::command(program);
         command.args(words).current_dir(&self.cx.root);
         let status = process::run(command, &Stdin::Empty, &*self.cx.output).await?;
         status.into_result(&shown)

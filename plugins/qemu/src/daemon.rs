@@ -5,14 +5,14 @@
 //! id in `NAME.pid` cannot belong to another process.
 
 use std::ffi::OsString;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_system::files::remove_if_exists;
-use banquet_system::private;
+use banquet_system::{os, private};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::Command;
 
@@ -37,7 +37,7 @@ impl Daemon<'_> {
 
     pub fn is_running(&self) -> bool {
         let lock = File::open(self.file("lock"));
-        lock.is_ok_and(|it| matches!(it.try_lock_shared(), Err(TryLockError::WouldBlock)))
+        lock.is_ok_and(|lock| matches!(os::try_lock_shared(&lock), Ok(false)))
     }
 
     /// Whether the process has ended without removing its pid file, as it does when it is killed.
@@ -56,10 +56,8 @@ impl Daemon<'_> {
         let mut options = private::options();
         let lock = options.read(true).append(true).create(true);
         let lock = lock.open(self.file("lock"))?;
-        match lock.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Ok(false),
-            Err(TryLockError::Error(error)) => return Err(error.into()),
+        if !os::try_lock(&lock)? {
+            return Ok(false);
         }
         remove_if_exists(&self.file("pid"))?;
         let log = private::create(&self.file("log"))?;

@@ -5,14 +5,14 @@
 //! `down` releases them with the cluster.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_system::{files, versioned};
+use banquet_system::{files, os, versioned};
 use serde::{Deserialize, Serialize};
 
 use crate::environment::Environment;
@@ -47,13 +47,7 @@ impl Leases {
         let directory = directory(cx, settings)?;
         let failed = |error| failure(&directory, &error);
         let lock = open_lock(&directory).map_err(failed)?;
-        let attempt = || async {
-            match lock.try_lock() {
-                Ok(()) => Ok(Some(())),
-                Err(TryLockError::WouldBlock) => Ok(None),
-                Err(TryLockError::Error(error)) => Err(failed(error)),
-            }
-        };
+        let attempt = || async { Ok(os::try_lock(&lock).map_err(failed)?.then_some(())) };
         let doing = format!("waiting for the lock of {}", directory.display());
         cx.poll(&doing, LOCK_INTERVAL, LOCK_LIMIT, attempt).await?;
         Ok(Self {

@@ -1,7 +1,7 @@
 //! Finds the directories of the projects, and locks them against other servers.
 
 use std::collections::BTreeMap;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -83,13 +83,11 @@ pub async fn lock(root: &Path, patience: Duration, on_wait: impl FnOnce()) -> io
         .open(directory.join("lock"))?;
     let (started, mut on_wait) = (Instant::now(), Some(on_wait));
     loop {
-        match os::try_lock(&file) {
-            Ok(()) => return Ok(file),
-            Err(TryLockError::Error(error)) => return Err(error),
-            Err(TryLockError::WouldBlock) if started.elapsed() >= patience => {
-                return Err(io::Error::other("another server has this project"));
-            }
-            Err(TryLockError::WouldBlock) => {}
+        if os::try_lock(&file)? {
+            return Ok(file);
+        }
+        if started.elapsed() >= patience {
+            return Err(io::Error::other("another server has this project"));
         }
         if let Some(on_wait) = on_wait.take() {
             on_wait();

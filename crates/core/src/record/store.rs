@@ -1,6 +1,6 @@
 //! Where records are, and how long they stay: `.kitchen/runs/<run>/`.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -238,8 +238,8 @@ impl Entry {
     /// Whether a process writes it now.
     pub fn is_open(&self) -> bool {
         let locked =
-            File::open(self.events()).map(|file| banquet_system::os::try_lock_shared(&file));
-        matches!(locked, Ok(Err(TryLockError::WouldBlock)))
+            File::open(self.events()).and_then(|file| banquet_system::os::try_lock_shared(&file));
+        matches!(locked, Ok(false))
     }
 
     fn is_empty(&self) -> bool {

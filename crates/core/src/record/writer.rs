@@ -1,6 +1,6 @@
 //! Writes the record of a run that goes on.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
@@ -43,12 +43,9 @@ impl Writer {
     pub(super) fn begin(dir: &Path, header: &Header, room: u64) -> io::Result<Self> {
         private::directory(dir)?;
         let file = private::create(&dir.join(EVENTS))?;
-        match banquet_system::os::try_lock(&file) {
-            // Where files cannot be locked, a record can still be written.
-            Ok(()) | Err(TryLockError::Error(_)) => {}
-            Err(TryLockError::WouldBlock) => {
-                return Err(io::Error::other("another process writes it"));
-            }
+        // Where files cannot be locked, a record can still be written.
+        if let Ok(false) = banquet_system::os::try_lock(&file) {
+            return Err(io::Error::other("another process writes it"));
         }
         let mut writer = Self {
             dir: dir.into(),

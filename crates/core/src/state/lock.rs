@@ -1,7 +1,7 @@
 //! One process at a time works on a cluster or an instance.
 
 use std::collections::BTreeSet;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::{ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -90,33 +90,30 @@ impl Lock {
             .and_then(regular)
             .map_err(|error| Error::unwritable(&path, error))?;
         private::close(&path, &file);
-        match os::try_lock(&file) {
-            Ok(()) => {
-                let killed = holder(&mut file);
-                let now = Holder {
-                    pid: std::process::id(),
-                    command: command.into(),
-                    since: jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S").to_string(),
-                    run: run.map(str::to_owned),
-                };
-                match note(&mut file, &now) {
-                    // The lock holds without the note, and `destroy` must work on a full disk.
-                    Err(error) if error.kind() == ErrorKind::StorageFull => {}
-                    noted => noted.map_err(|error| Error::unwritable(&path, error))?,
-                }
-                Ok(Self {
-                    file,
-                    killed,
-                    is_new,
-                    remains: None,
-                })
-            }
-            Err(TryLockError::WouldBlock) => Err(Error::Held {
+        if !os::try_lock(&file).map_err(|error| Error::unwritable(&path, error))? {
+            return Err(Error::Held {
                 name: name.into(),
                 holder: holder(&mut file),
-            }),
-            Err(TryLockError::Error(error)) => Err(Error::unwritable(&path, error)),
+            });
         }
+        let killed = holder(&mut file);
+        let now = Holder {
+            pid: std::process::id(),
+            command: command.into(),
+            since: jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S").to_string(),
+            run: run.map(str::to_owned),
+        };
+        match note(&mut file, &now) {
+            // The lock holds without the note, and `destroy` must work on a full disk.
+            Err(error) if error.kind() == ErrorKind::StorageFull => {}
+            noted => noted.map_err(|error| Error::unwritable(&path, error))?,
+        }
+        Ok(Self {
+            file,
+            killed,
+            is_new,
+            remains: None,
+        })
     }
 
     /// Takes the lock; waits as long as another process has it. `waiting` hears once of whom.
@@ -153,14 +150,11 @@ impl Lock {
         let Some(holder) = holder(&mut file) else {
             return Ok(Found::Free);
         };
-        match os::try_lock_shared(&file) {
-            Ok(()) => {
-                let _ = file.unlock();
-                Ok(Found::Killed(holder))
-            }
-            Err(TryLockError::WouldBlock) => Ok(Found::Held(holder)),
-            Err(TryLockError::Error(error)) => Err(unreadable(error)),
+        if !os::try_lock_shared(&file).map_err(unreadable)? {
+            return Ok(Found::Held(holder));
         }
+        let _ = file.unlock();
+        Ok(Found::Killed(holder))
     }
 
     /// The names of the locks that were ever taken here.

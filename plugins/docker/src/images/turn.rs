@@ -1,11 +1,11 @@
 //! One build of a Dockerfile at a time, whichever kitchen of the project wants it.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_system::private;
+use banquet_system::{os, private};
 
 use crate::engine::client::ASK_AGAIN;
 
@@ -20,16 +20,9 @@ pub async fn take(cx: &Context, source: &str) -> Result<File> {
     let path = directory.join(name(source));
     let file = private::create(&path)?;
     let what = "waiting for another kitchen that builds the image";
-    cx.poll(what, ASK_AGAIN, OTHERS, || async {
-        match file.try_lock() {
-            Ok(()) => Ok(Some(())),
-            Err(TryLockError::WouldBlock) => Ok(None),
-            Err(TryLockError::Error(error)) => {
-                Err(Error::from(error).while_doing(format!("lock {}", path.display())))
-            }
-        }
-    })
-    .await?;
+    let failed = |error| Error::from(error).while_doing(format!("lock {}", path.display()));
+    let attempt = || async { Ok(os::try_lock(&file).map_err(failed)?.then_some(())) };
+    cx.poll(what, ASK_AGAIN, OTHERS, attempt).await?;
     Ok(file)
 }
 
@@ -42,10 +35,7 @@ pub fn keep_away(cx: &Context, source: &str) -> Option<Vec<File>> {
     let files = files.flatten().filter(|file| file.file_name() == *wanted);
     let opened = files.filter_map(|file| File::open(file.path()).ok());
     opened
-        .map(|file| match file.try_lock() {
-            Err(TryLockError::WouldBlock) => None,
-            _ => Some(file),
-        })
+        .map(|file| os::try_lock(&file).unwrap_or(true).then_some(file))
         .collect()
 }
 

@@ -6,7 +6,7 @@ mod dnsmasq;
 mod http;
 
 use std::collections::HashMap;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -149,19 +149,15 @@ async fn lock_interface(cx: &Context, settings: &Settings) -> Result<File> {
     let path = directory.join(format!("{name}.lock"));
     // Reading is enough for a lock, also on a file that another user has made.
     let file = File::open(&path).or_else(|_| File::create(&path))?;
-    let try_lock = || match os::try_lock(&file) {
-        Ok(()) => Ok(Some(())),
-        Err(TryLockError::WouldBlock) => Ok(None),
-        Err(TryLockError::Error(error)) => Err(error.into()),
-    };
-    if try_lock()?.is_none() {
+    if !os::try_lock(&file)? {
         cx.note(format!("another run is booting hosts on {name}; waiting"))
             .await;
         let (what, limit) = (
             format!("waiting for the interface {name}"),
             settings.boot_timeout.0 * BOOT_TIMEOUTS,
         );
-        cx.poll(&what, POLL, limit, || async { try_lock() }).await?;
+        let attempt = || async { Ok(os::try_lock(&file)?.then_some(())) };
+        cx.poll(&what, POLL, limit, attempt).await?;
     }
     Ok(file)
 }

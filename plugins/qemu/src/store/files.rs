@@ -1,14 +1,14 @@
 //! Locks, links and versioned JSON files.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_system::files::{if_exists, remove_if_exists};
-use banquet_system::private;
 use banquet_system::tasks::spawn_blocking;
+use banquet_system::{os, private};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -50,11 +50,8 @@ pub fn failed_to(verb: &str, path: &Path) -> impl FnOnce(io::Error) -> Error + u
 pub fn try_lock(path: &Path) -> Result<Option<File>> {
     let file = private::options().append(true).create(true).open(path);
     let file = file.map_err(failed_to("open", path))?;
-    match file.try_lock() {
-        Ok(()) => Ok(Some(file)),
-        Err(TryLockError::WouldBlock) => Ok(None),
-        Err(TryLockError::Error(error)) => Err(failed_to("lock", path)(error)),
-    }
+    let is_locked = os::try_lock(&file).map_err(failed_to("lock", path))?;
+    Ok(is_locked.then_some(file))
 }
 
 pub async fn lock(cx: &Context, path: &Path, limit: Duration) -> Result<File> {

@@ -1,6 +1,6 @@
 //! Locks on files, with a deadline.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::path::Path;
 use std::time::Duration;
 
@@ -27,11 +27,7 @@ pub(crate) fn try_lock(path: &Path, access: Access) -> Result<Option<File>> {
         Access::Exclusive => os::try_lock(&file),
         Access::Shared => os::try_lock_shared(&file),
     };
-    match locked {
-        Ok(()) => Ok(Some(file)),
-        Err(TryLockError::WouldBlock) => Ok(None),
-        Err(TryLockError::Error(error)) => Err(failed(error)),
-    }
+    Ok(locked.map_err(failed)?.then_some(file))
 }
 
 /// Waits until `probe` has a value, and shows `what` if that takes long.

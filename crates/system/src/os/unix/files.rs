@@ -90,14 +90,22 @@ pub(crate) fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)
 }
 
-/// Takes the exclusive lock of a file. Others can still read its content.
-pub fn try_lock(file: &File) -> Result<(), TryLockError> {
-    file.try_lock()
+/// Takes the exclusive lock of a file, unless another has a lock. Others can still read its content.
+pub fn try_lock(file: &File) -> io::Result<bool> {
+    is_taken(file.try_lock())
 }
 
-/// Takes a shared lock, which excludes that of [`try_lock`].
-pub fn try_lock_shared(file: &File) -> Result<(), TryLockError> {
-    file.try_lock_shared()
+/// Takes a shared lock, unless another has that of [`try_lock`].
+pub fn try_lock_shared(file: &File) -> io::Result<bool> {
+    is_taken(file.try_lock_shared())
+}
+
+fn is_taken(attempt: Result<(), TryLockError>) -> io::Result<bool> {
+    match attempt {
+        Ok(()) => Ok(true),
+        Err(TryLockError::WouldBlock) => Ok(false),
+        Err(TryLockError::Error(error)) => Err(error),
+    }
 }
 
 /// The identity of the file at `path`. A link is not followed.

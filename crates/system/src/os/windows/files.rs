@@ -1,6 +1,6 @@
 //! Access lists in place of modes, and the links, locks and identities of files.
 
-use std::fs::{self, File, Metadata, OpenOptions, TryLockError};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
 use std::os::windows::fs::OpenOptionsExt;
 use std::os::windows::io::AsRawHandle;
@@ -113,27 +113,26 @@ pub(crate) fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
     std::fs::rename(from, to)
 }
 
-/// Takes the exclusive lock of a file. Others can still read its content.
-pub fn try_lock(file: &File) -> Result<(), TryLockError> {
+/// Takes the exclusive lock of a file, unless another has a lock. Others can still read its content.
+pub fn try_lock(file: &File) -> io::Result<bool> {
     lock(file, LOCKFILE_EXCLUSIVE_LOCK)
 }
 
-/// Takes a shared lock, which excludes that of [`try_lock`].
-pub fn try_lock_shared(file: &File) -> Result<(), TryLockError> {
+/// Takes a shared lock, unless another has that of [`try_lock`].
+pub fn try_lock_shared(file: &File) -> io::Result<bool> {
     lock(file, 0)
 }
 
 /// Nobody else can read locked bytes, so this locks one byte far beyond the content.
-fn lock(file: &File, flags: u32) -> Result<(), TryLockError> {
+fn lock(file: &File, flags: u32) -> io::Result<bool> {
     let mut position = OVERLAPPED::default();
     position.Anonymous.Anonymous.OffsetHigh = 1 << 30;
     let flags = flags | LOCKFILE_FAIL_IMMEDIATELY;
     // SAFETY: the handle is open and synchronous, so `position` is not used after the call.
-    let locked = check(unsafe { LockFileEx(file.as_raw_handle(), flags, 0, 1, 0, &mut position) });
-    locked.map_err(|error| match error.raw_os_error().map(i32::cast_unsigned) {
-        Some(ERROR_LOCK_VIOLATION) => TryLockError::WouldBlock,
-        _ => TryLockError::Error(error),
-    })
+    match check(unsafe { LockFileEx(file.as_raw_handle(), flags, 0, 1, 0, &mut position) }) {
+        Err(error) if error.raw_os_error() == Some(ERROR_LOCK_VIOLATION.cast_signed()) => Ok(false),
+        locked => locked.map(|()| true),
+    }
 }
 
 /// The identity of the file at `path`. A link is not followed.
