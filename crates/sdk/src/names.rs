@@ -1,5 +1,5 @@
 //! Names that come from labels, tags, arguments of processes, messages of plugins, or files that
-//! others may write. They become values of these types by one parser: what cannot be a name of this
+//! others may write. One set of rules checks them: what cannot be a name of this
 //! program's is none of its names, and no such name leads out of a directory that it is joined to.
 
 use std::fmt;
@@ -33,75 +33,63 @@ pub fn is_harmful(character: char) -> bool {
             | '\u{2066}'..='\u{2069}')
 }
 
-macro_rules! names {
-    ($($(#[$doc:meta])* $type:ident: $what:literal, $check:ident;)*) => {$(
-        $(#[$doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-        #[derive(Serialize, Deserialize, JsonSchema)]
-        #[serde(try_from = "String")]
-        pub struct $type(String);
+/// Id of a run: ASCII letters, digits, `-`, `_` and `.`.
+#[derive(
+    Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(try_from = "String")]
+pub struct RunId(String);
 
-        impl $type {
-            /// The name that `text` is.
-            pub fn parse(text: impl Into<String>) -> Result<Self, NotAName> {
-                let text = text.into();
-                match $check(&text) {
-                    Ok(()) => Ok(Self(text)),
-                    Err(why) => Err(NotAName {
-                        what: $what,
-                        name: text.chars().take(SHOWN).collect(),
-                        why,
-                    }),
-                }
-            }
+impl RunId {
+    /// The id that `text` is.
+    pub fn parse(text: impl Into<String>) -> Result<Self, NotAName> {
+        let text = text.into();
+        check(&text, "id of a run", is_id)?;
+        Ok(Self(text))
+    }
 
-            /// The name as it was written.
-            pub fn as_str(&self) -> &str {
-                &self.0
-            }
-        }
-
-        impl Deref for $type {
-            type Target = str;
-
-            fn deref(&self) -> &str {
-                &self.0
-            }
-        }
-
-        impl TryFrom<String> for $type {
-            type Error = NotAName;
-
-            fn try_from(text: String) -> Result<Self, NotAName> {
-                Self::parse(text)
-            }
-        }
-
-        impl From<$type> for String {
-            fn from(name: $type) -> Self {
-                name.0
-            }
-        }
-
-        impl fmt::Display for $type {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(&self.0)
-            }
-        }
-    )*};
+    /// The id as it was written.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
 }
 
-names! {
-    /// Stable name of a project: ASCII letters, digits, `-`, `_` and `.`.
-    ProjectId: "id of a project", is_id;
-    /// Id of a run: ASCII letters, digits, `-`, `_` and `.`.
-    RunId: "id of a run", is_id;
-    /// Name of a cluster; it is also the name of a file.
-    ClusterName: "name of a cluster", is_file_name;
-    /// Name of an instance; it is also the name of a file.
-    InstanceName: "name of an instance", is_file_name;
-    /// Name of a suite or a platform; `/` may stand in it.
-    PartName: "name of a suite or platform", is_part;
+impl Deref for RunId {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl TryFrom<String> for RunId {
+    type Error = NotAName;
+
+    fn try_from(text: String) -> Result<Self, NotAName> {
+        Self::parse(text)
+    }
+}
+
+impl fmt::Display for RunId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// Fails unless `name` can be that of an instance, which is also the name of a file.
+pub fn check_instance_name(name: &str) -> Result<(), NotAName> {
+    check(name, "name of an instance", is_file_name)
+}
+
+/// Says why a text breaks it.
+type Rule = fn(&str) -> Result<(), &'static str>;
+
+fn check(text: &str, what: &'static str, rule: Rule) -> Result<(), NotAName> {
+    rule(text).map_err(|why| NotAName {
+        what,
+        name: text.chars().take(SHOWN).collect(),
+        why,
+    })
 }
 
 fn is_id(text: &str) -> Result<(), &'static str> {
@@ -176,27 +164,27 @@ pub struct Claim {
 impl Claim {
     /// The owner of a resource with these labels. Fails if the kitchen cannot have written them.
     pub fn identity(self) -> Result<Identity, NotAName> {
-        fn some<T: Into<String>>(
-            text: String,
-            parse: impl FnOnce(String) -> Result<T, NotAName>,
-        ) -> Result<String, NotAName> {
-            if text.is_empty() {
-                Ok(text)
-            } else {
-                parse(text).map(Into::into)
+        check(&self.project, "id of a project", is_id)?;
+        let cluster = self.cluster.as_deref().unwrap_or_default();
+        let optional: [(&str, &str, Rule); 5] = [
+            (cluster, "name of a cluster", is_file_name),
+            (&self.instance, "name of an instance", is_file_name),
+            (&self.suite, "name of a suite or platform", is_part),
+            (&self.platform, "name of a suite or platform", is_part),
+            (&self.run, "id of a run", is_id),
+        ];
+        for (name, what, rule) in optional {
+            if !name.is_empty() {
+                check(name, what, rule)?;
             }
         }
-        let cluster = self.cluster.filter(|cluster| !cluster.is_empty());
         Ok(Identity {
-            project: ProjectId::parse(self.project)?.into(),
-            cluster: match cluster {
-                Some(cluster) => Some(ClusterName::parse(cluster)?.into()),
-                None => None,
-            },
-            instance: some(self.instance, InstanceName::parse)?,
-            suite: some(self.suite, PartName::parse)?,
-            platform: some(self.platform, PartName::parse)?,
-            run: some(self.run, RunId::parse)?,
+            project: self.project,
+            cluster: self.cluster.filter(|cluster| !cluster.is_empty()),
+            instance: self.instance,
+            suite: self.suite,
+            platform: self.platform,
+            run: self.run,
         })
     }
 }
@@ -290,14 +278,12 @@ mod tests {
     #[test]
     fn wicked_names_are_none() {
         for name in WICKED {
-            assert!(InstanceName::parse(name).is_err(), "{name:?}");
-            assert!(ClusterName::parse(name).is_err(), "{name:?}");
-            assert!(ProjectId::parse(name).is_err(), "{name:?}");
+            assert!(check_instance_name(name).is_err(), "{name:?}");
             assert!(RunId::parse(name).is_err(), "{name:?}");
             assert!(serde_json::from_value::<RunId>(name.into()).is_err());
         }
-        assert!(InstanceName::parse("x".repeat(LONGEST + 1)).is_err());
-        assert!(PartName::parse("a/../../b").is_err());
+        assert!(check_instance_name(&"x".repeat(LONGEST + 1)).is_err());
+        assert!(is_part("a/../../b").is_err());
     }
 
     #[test]
@@ -308,11 +294,11 @@ mod tests {
             "a b",
             "x".repeat(LONGEST).as_str(),
         ] {
-            assert_eq!(InstanceName::parse(name).unwrap().as_str(), name);
+            assert_eq!(check_instance_name(name), Ok(()));
         }
-        assert!(PartName::parse("apps/web_1.2").is_ok());
+        assert!(is_part("apps/web_1.2").is_ok());
         assert!(RunId::parse("0193b0b2-5d5e-4a1c-9f0a-3f2d6a7b8c9d").is_ok());
-        assert!(ProjectId::parse("d74981efa70a0c88").is_ok());
+        assert!(is_id("d74981efa70a0c88").is_ok());
     }
 
     #[test]
@@ -347,7 +333,7 @@ mod tests {
     #[test]
     fn an_error_shows_no_control_character_and_no_long_name() {
         let long = format!("\u{1b}[2J{}", "x".repeat(1000));
-        let error = InstanceName::parse(long).unwrap_err().to_string();
+        let error = check_instance_name(&long).unwrap_err().to_string();
         assert!(
             error.len() < 200 && !error.chars().any(is_harmful),
             "{error}"

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use banquet_sdk::names::InstanceName;
+use banquet_sdk::names::check_instance_name;
 use banquet_sdk::{Disk, Error, ErrorKind, Peer, Result};
 use banquet_system::{outside, private};
 use jiff::Timestamp;
@@ -89,7 +89,7 @@ impl Snapshot {
                         .components()
                         .all(|it| matches!(it, Component::Normal(_)))
             };
-            names.all(|name| InstanceName::parse(name).is_ok())
+            names.all(|name| check_instance_name(name).is_ok())
                 && it.knowledge.shared.keys().all(is_below)
         };
         let text = outside::file::read(&directory.join(MANIFEST), LARGEST).unwrap_or_default();

@@ -80,7 +80,7 @@ pub fn name_for(cx: &Context, name: &str) -> String {
 
 /// The file of the private key `name`. Fails if the name, which may come from the cloud, is a path.
 pub fn file(cx: &Context, name: &str) -> Result<PathBuf> {
-    let name = banquet_sdk::names::InstanceName::parse(name).map_err(broken)?;
+    banquet_sdk::names::check_instance_name(name).map_err(broken)?;
     Ok(cx
         .cluster_dir()
         .unwrap_or_else(|| cx.work_dir())
