@@ -15,7 +15,7 @@ use crate::config::file_keys::PROGRAM;
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 use crate::matrix::model::cluster::Matrix;
 use crate::matrix::model::instance::{Instance, Service};
-use crate::matrix::model::kind::{Kind, platform_type};
+use crate::matrix::model::kind::{Kind, kitchen_keys, platform_type};
 use crate::matrix::multisuites::clusters;
 use crate::matrix::sections::levels::{Item, Levels, items};
 use crate::matrix::values::misread;
@@ -91,7 +91,7 @@ fn kitchens_own(config: &Config, problems: &mut Problems) {
     for level in config::tree::levels(&config.tree) {
         for kind in Kind::ALL {
             let section = level.get(kind.key()).and_then(|it| it.node.as_map());
-            let keys = kind.kitchen_keys().iter();
+            let keys = kitchen_keys(kind).iter();
             for (key, entry) in keys.filter_map(|key| section?.get_key_value(*key)) {
                 let kind = kind.key();
                 let problem = Problem::warning(format!("`{key}` in `{kind}` has no effect"));

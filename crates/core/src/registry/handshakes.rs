@@ -74,7 +74,7 @@ impl Handshakes {
 
     /// The plugin in the executable `path`, with what it said before, where it is still the same.
     pub fn plugin(&self, kind: PluginKind, name: &str, path: &Path) -> Arc<Plugin> {
-        let key = format!("{} {name} {}", kind.word(), path.display());
+        let key = format!("{} {name} {}", kind.key(), path.display());
         let file = File::of(path);
         let before = self.with(|kept| kept.plugins.get(&key).cloned());
         let before = before.filter(|said| Some(&said.file) == file.as_ref());

@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::Error;
 use banquet_sdk_wire::Plugin;
-use banquet_sdk_wire::message::PluginKind;
 use banquet_system::os::{self, is_executable};
 
 use super::handshakes::Handshakes;
@@ -69,7 +68,7 @@ impl Outside {
 
     /// The plugin in the executable `path`; not started.
     pub fn at(&self, kind: Kind, name: &str, path: &Path) -> Arc<Plugin> {
-        self.handshakes.plugin(wire(kind), name, path)
+        self.handshakes.plugin(kind, name, path)
     }
 
     /// Where the plugin of this kind and name is.
@@ -135,13 +134,4 @@ impl Drop for Outside {
 /// The name of a plugin's executable.
 pub fn executable(kind: Kind, name: &str) -> String {
     format!("kitchen-{}-{name}", kind.key())
-}
-
-fn wire(kind: Kind) -> PluginKind {
-    match kind {
-        Kind::Driver => PluginKind::Driver,
-        Kind::Transport => PluginKind::Transport,
-        Kind::Provisioner => PluginKind::Provisioner,
-        Kind::Verifier => PluginKind::Verifier,
-    }
 }

@@ -71,7 +71,7 @@ pub(super) struct Program {
 impl Program {
     /// How it is called in messages.
     pub fn title(&self) -> String {
-        let (kind, name) = (self.kind.word(), &self.name);
+        let (kind, name) = (self.kind.key(), &self.name);
         format!("{kind} plugin {name} ({})", self.path.display())
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+pub use banquet_sdk::PluginKind;
 use banquet_sdk::{LocalPath, Power};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,32 +19,6 @@ pub struct Initialize {
     pub kind: PluginKind,
     /// The name in the configuration, which is that of the executable.
     pub name: String,
-}
-
-/// The four kinds of plugins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum PluginKind {
-    /// It creates and destroys machines.
-    Driver,
-    /// It runs commands on machines.
-    Transport,
-    /// It configures machines.
-    Provisioner,
-    /// It tests machines.
-    Verifier,
-}
-
-impl PluginKind {
-    /// The word in names of executables, methods and keys.
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Driver => "driver",
-            Self::Transport => "transport",
-            Self::Provisioner => "provisioner",
-            Self::Verifier => "verifier",
-        }
-    }
 }
 
 /// The plugin's side of the handshake.

@@ -180,7 +180,7 @@ pub(super) fn other(request: &Request) -> Answer {
 pub(super) fn capable(kind: PluginKind) -> Capabilities {
     let methods = METHODS
         .iter()
-        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind.word()));
+        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind.key()));
     Capabilities {
         concurrent: true,
         methods: methods.map(|it| it.name.to_owned()).collect(),

@@ -300,7 +300,7 @@ impl Server {
         let Some((info, capabilities)) = self.plugins.info(kind) else {
             return Err(ErrorObject::unknown(&format!(
                 "{} in this executable",
-                kind.word()
+                kind.key()
             )));
         };
         let kind = *self.kind.get_or_init(|| kind);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use banquet_sdk::{Driver, Origin, Peer, Platform, Section, State};
 
-use super::kind::Kind;
+use super::kind::{Kind, default_plugin};
 use super::settings::Settings;
 use super::step::Step;
 use crate::config::Map;
@@ -90,7 +90,7 @@ impl Instance {
         if self.transport.named || ours {
             &self.transport.name
         } else {
-            Kind::Transport.default_name(&self.platform)
+            default_plugin(Kind::Transport, &self.platform)
         }
     }
 

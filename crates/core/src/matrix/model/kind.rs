@@ -1,55 +1,28 @@
 //! The kinds of plugins, and what decides their defaults.
 
 use banquet_sdk::Platform;
+pub use banquet_sdk::PluginKind as Kind;
 
 use crate::config::Node;
 
-/// One of the four places where a technology plugs in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Kind {
-    Driver,
-    Transport,
-    Provisioner,
-    Verifier,
+/// The plugin that Test Kitchen takes on `platform` where the configuration names none
+/// (config.rb, `kitchen_config`).
+pub(crate) fn default_plugin(kind: Kind, platform: &str) -> &'static str {
+    match kind {
+        Kind::Driver => "dummy",
+        Kind::Provisioner => "shell",
+        Kind::Verifier => "busser",
+        Kind::Transport if is_windows(platform) => "winrm",
+        Kind::Transport => "ssh",
+    }
 }
 
-impl Kind {
-    pub const ALL: [Self; 4] = [
-        Self::Driver,
-        Self::Transport,
-        Self::Provisioner,
-        Self::Verifier,
-    ];
-
-    /// The key of its section in the configuration.
-    pub fn key(self) -> &'static str {
-        match self {
-            Self::Driver => "driver",
-            Self::Transport => "transport",
-            Self::Provisioner => "provisioner",
-            Self::Verifier => "verifier",
-        }
-    }
-
-    /// The plugin that Test Kitchen takes on `platform` where the configuration names none
-    /// (config.rb, `kitchen_config`).
-    pub(crate) fn default_name(self, platform: &str) -> &'static str {
-        match self {
-            Self::Driver => "dummy",
-            Self::Provisioner => "shell",
-            Self::Verifier => "busser",
-            Self::Transport if is_windows(platform) => "winrm",
-            Self::Transport => "ssh",
-        }
-    }
-
-    /// Keys of a section that the kitchen itself sets, whatever the configuration says.
-    pub(crate) fn kitchen_keys(self) -> &'static [&'static str] {
-        match self {
-            Self::Driver | Self::Transport => &["kitchen_root", "test_base_path", "log_level"],
-            Self::Provisioner => &["kitchen_root", "test_base_path", "debug"],
-            Self::Verifier => &["kitchen_root", "test_base_path", "log_level", "debug"],
-        }
+/// Keys of a section that the kitchen itself sets, whatever the configuration says.
+pub(crate) fn kitchen_keys(kind: Kind) -> &'static [&'static str] {
+    match kind {
+        Kind::Driver | Kind::Transport => &["kitchen_root", "test_base_path", "log_level"],
+        Kind::Provisioner => &["kitchen_root", "test_base_path", "debug"],
+        Kind::Verifier => &["kitchen_root", "test_base_path", "log_level", "debug"],
     }
 }
 

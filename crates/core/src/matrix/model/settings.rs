@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 use banquet_sdk::{Origin, Section};
 use serde::Serialize;
 
-use super::kind::Kind;
+use super::kind::{Kind, kitchen_keys};
 use crate::config::{self, Entry, Map, Node, Problem, Sources, Value};
 
 /// What the levels of a configuration say of a plugin, the weakest first. As in Test Kitchen
@@ -52,7 +52,7 @@ impl Layered {
     }
 
     fn is_ours(&self, key: &str) -> bool {
-        key == "name" || self.kind.kitchen_keys().contains(&key)
+        key == "name" || kitchen_keys(self.kind).contains(&key)
     }
 
     /// The place at which a file names the transport. Plugins see it as the origin of `/name`.

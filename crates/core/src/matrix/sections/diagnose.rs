@@ -7,6 +7,7 @@ use banquet_system::files::{expand_home, normalize};
 use serde_json::{Map, Value, json};
 
 use crate::config::Config;
+use crate::matrix::model::kind::kitchen_keys;
 use crate::matrix::{Instance, Kind};
 
 type Settings = Map<String, Value>;
@@ -24,7 +25,7 @@ impl Instance {
         }
         let mut settings = self.plugin(kind).section.as_written().values.clone();
         settings.insert("name".into(), name.into());
-        kitchen_settings(kind.kitchen_keys(), config, &mut settings);
+        kitchen_settings(kitchen_keys(kind), config, &mut settings);
         let scope = Scope {
             instance: self,
             config,

@@ -4,6 +4,7 @@
 use crate::config::tree::{has_multisuites, levels};
 use crate::config::{self, Config, Entry, Map, Node};
 use crate::matrix::Kind;
+use crate::matrix::model::kind::default_plugin;
 use crate::matrix::steps::form::Form;
 
 const TOP_LEVEL: [&str; 5] = ["faults", "report", "reuse", "secrets", "snapshots"];
@@ -141,7 +142,7 @@ impl ProjectFile<'_> {
         let named = plugin_name(level, kind).or_else(|| plugin_name(tree, kind));
         let name = named.unwrap_or(match (kind, plugin_name(tree, Kind::Driver)) {
             (Kind::Transport, Some("docker")) => "docker",
-            _ => kind.default_name(""),
+            _ => default_plugin(kind, ""),
         });
         let name_entry = entry.node.as_map().and_then(|it| it.get("name"));
         if PLUGINS.contains(&(kind, name)) && self.contains(name_entry.unwrap_or(entry)) {

@@ -8,6 +8,7 @@ use banquet_sdk::Section;
 
 use super::driver_settings::DriverSettings;
 use crate::config::{self, Config, Map, Node, Problem, Sources};
+use crate::matrix::model::kind::default_plugin;
 use crate::matrix::model::settings::{Layered, Settings, append, name_of};
 use crate::matrix::plugins::Plugins;
 use crate::matrix::{Kind, PluginUse};
@@ -155,7 +156,7 @@ impl<'a> Levels<'a> {
 
     /// Test Kitchen's defaults, but a driver that brings its own transport is reached by that.
     fn default_name(&mut self, kind: Kind, platform: &str, driver: Option<&str>) -> String {
-        let usual = kind.default_name(platform).to_owned();
+        let usual = default_plugin(kind, platform).to_owned();
         let Some(driver) = driver.filter(|_| kind == Kind::Transport) else {
             return usual;
         };
