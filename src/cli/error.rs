@@ -8,7 +8,7 @@ use banquet_core::matrix::{Cluster, SelectError};
 use banquet_core::registry::Unknown;
 use banquet_core::run::{Cause, Failure};
 use banquet_core::{config, inspect, plan, state};
-use banquet_sdk::{ErrorKind, wording};
+use banquet_sdk::wording;
 use miette::{Diagnostic, GraphicalReportHandler, GraphicalTheme};
 
 use super::exit::Exit;
@@ -152,14 +152,7 @@ impl From<banquet_sdk::Error> for CliError {
 
 /// Outside of a run, a failure of the user's own code counts as a failed check.
 pub fn cause_of(error: &banquet_sdk::Error) -> Cause {
-    match error.kind {
-        ErrorKind::Config | ErrorKind::Unsupported => Cause::Config,
-        ErrorKind::Machine => Cause::Infrastructure,
-        ErrorKind::Action => Cause::Verify,
-        ErrorKind::Timeout => Cause::Timeout,
-        ErrorKind::Cancelled => Cause::Interrupted,
-        ErrorKind::Internal => Cause::Internal,
-    }
+    Cause::from_error(error, Cause::Verify)
 }
 
 impl From<Failure> for CliError {

@@ -52,6 +52,18 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// The cause of a plugin's error, if the user's own code fails with the cause `action`.
+    pub fn from_error(error: &Error, action: Self) -> Self {
+        match error.kind {
+            ErrorKind::Config | ErrorKind::Unsupported => Self::Config,
+            ErrorKind::Machine => Self::Infrastructure,
+            ErrorKind::Action => action,
+            ErrorKind::Timeout => Self::Timeout,
+            ErrorKind::Cancelled => Self::Interrupted,
+            ErrorKind::Internal => Self::Internal,
+        }
+    }
+
     /// The word for it, as it is written in records.
     pub fn word(self) -> &'static str {
         match self {
@@ -128,14 +140,7 @@ impl Failure {
 
     /// The failure that `error` is, where the user's own code has cause `action`.
     pub(crate) fn of(action: Cause, error: Error) -> Self {
-        let cause = match error.kind {
-            ErrorKind::Config | ErrorKind::Unsupported => Cause::Config,
-            ErrorKind::Machine => Cause::Infrastructure,
-            ErrorKind::Action => action,
-            ErrorKind::Timeout => Cause::Timeout,
-            ErrorKind::Cancelled => Cause::Interrupted,
-            ErrorKind::Internal => Cause::Internal,
-        };
+        let cause = Cause::from_error(&error, action);
         let left = match error.residue {
             Residue::Nothing => None,
             Residue::Resources(resources) => Some(resources.join(", ")),
