@@ -41,14 +41,12 @@ fn box_each<'a, T>(
 }
 
 /// Runs `work` to its end on a new thread, because the caller may or may not be inside a runtime.
-pub fn block_on_own_thread<T: Send>(
-    work: impl AsyncFnOnce() -> banquet_sdk::Result<T> + Send,
-) -> banquet_sdk::Result<T> {
+pub fn block_on_own_thread<T: Send>(work: impl AsyncFnOnce() -> T + Send) -> std::io::Result<T> {
     let run = || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        runtime.block_on(work())
+        Ok(runtime.block_on(work()))
     };
     std::thread::scope(|scope| scope.spawn(run).join())
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))

@@ -37,10 +37,6 @@ pub(super) fn find_shared_data(planner: &Planner<'_>, finds_users: bool) -> Vec<
 }
 
 fn ask(copy: &dyn ProjectCopy, cx: &Context, finds_users: bool) -> Option<Vec<SharedData>> {
-    block_on_own_thread(async || {
-        let answer = tokio::time::timeout(ENGINE_LIMIT, copy.shared_data(cx, finds_users)).await;
-        Ok(answer.ok().and_then(Result::ok))
-    })
-    .ok()
-    .flatten()
+    let ask = async || tokio::time::timeout(ENGINE_LIMIT, copy.shared_data(cx, finds_users)).await;
+    block_on_own_thread(ask).ok()?.ok()?.ok()
 }

@@ -77,7 +77,7 @@ fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
     block_on_own_thread(async || {
         let (model, _) = Program::find().await?.resolve(project, root).await?;
         Outline::from_model(&model)
-    })
+    })?
 }
 
 /// The names in the `environment` of `project` that occur in none of its files.

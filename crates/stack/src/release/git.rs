@@ -109,8 +109,8 @@ impl Repository {
         let output = block_on_own_thread(async || {
             let (child, _bond) = process::spawn(command)?;
             let ended = tokio::time::timeout(LIMIT, child.wait_with_output()).await;
-            Ok(ended.map_err(|_| Error::timeout("git", LIMIT))??)
-        })?;
+            Ok::<_, Error>(ended.map_err(|_| Error::timeout("git", LIMIT))??)
+        })??;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into());
         }

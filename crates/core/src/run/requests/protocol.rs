@@ -8,9 +8,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_system::os;
+use banquet_system::tasks::block_on_own_thread;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::runtime::Builder;
 use tokio::time::timeout;
 
 use crate::event::Failure;
@@ -59,13 +59,7 @@ pub fn request_step(socket: &Path, cluster: &str, step: &str) -> io::Result<Step
         let message = format!("the step is longer than {} KiB", MAX_REQUEST_BYTES >> 10);
         return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
     }
-    let ask = || {
-        let runtime = Builder::new_current_thread().enable_all().build()?;
-        runtime.block_on(exchange(socket, &request))
-    };
-    // The caller may be inside a runtime, which must not be blocked by another on its thread.
-    let reply = std::thread::scope(|scope| scope.spawn(ask).join());
-    reply.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    block_on_own_thread(async || exchange(socket, &request).await)?
 }
 
 async fn exchange(address: &Path, request: &[u8]) -> io::Result<StepReply> {
