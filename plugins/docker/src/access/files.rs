@@ -136,7 +136,7 @@ fn packed(locals: &[&Path], owner: Owner) -> (DuplexStream, JoinHandle<std::io::
     let (near, far) = tokio::io::duplex(archive::BUFFER);
     let locals: Vec<PathBuf> = locals.iter().map(|path| path.to_path_buf()).collect();
     let bridge = SyncIoBridge::new(near);
-    let packing = spawn_blocking(move || archive::pack_for(&locals, owner, bridge)?.shutdown());
+    let packing = spawn_blocking(move || archive::pack(&locals, owner, bridge)?.shutdown());
     (far, packing)
 }
 

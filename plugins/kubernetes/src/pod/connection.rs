@@ -140,7 +140,8 @@ impl Connection for ToPod {
         // The pod must know the length first, so the archive is a file without a name.
         let locals: Vec<PathBuf> = locals.iter().map(PathBuf::from).collect();
         let packing = tokio::task::spawn_blocking(move || {
-            let mut file = archive::pack(&locals, tempfile::tempfile()?)?;
+            let mut file =
+                archive::pack(&locals, archive::Owner::default(), tempfile::tempfile()?)?;
             let length = file.stream_position()?;
             file.rewind()
                 .map(|()| (tokio::fs::File::from_std(file), length))

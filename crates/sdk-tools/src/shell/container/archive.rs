@@ -44,15 +44,6 @@ pub fn append(
     path: &Path,
     name: &Path,
     keep: Keep,
-) -> std::io::Result<()> {
-    append_for(archive, path, name, keep, Owner::default())
-}
-
-fn append_for(
-    archive: &mut tar::Builder<impl Write>,
-    path: &Path,
-    name: &Path,
-    keep: Keep,
     owner: Owner,
 ) -> std::io::Result<()> {
     let meta = path.symlink_metadata()?;
@@ -85,12 +76,12 @@ fn append_all(
     name: &Path,
     owner: Owner,
 ) -> std::io::Result<()> {
-    append_for(archive, path, name, Keep::Times, owner)?;
+    append(archive, path, name, Keep::Times, owner)?;
     if path.symlink_metadata()?.is_dir() {
         for entry in banquet_system::files::walk(path, |_| true) {
             let inner = entry?.into_path();
             let relative = inner.strip_prefix(path).unwrap_or(&inner);
-            append_for(archive, &inner, &name.join(relative), Keep::Times, owner)?;
+            append(archive, &inner, &name.join(relative), Keep::Times, owner)?;
         }
     }
     Ok(())
@@ -98,12 +89,7 @@ fn append_all(
 
 /// Writes an archive of `locals`, each under its own name, and returns the writer. It blocks. An
 /// error names the path.
-pub fn pack<W: Write>(locals: &[PathBuf], to: W) -> std::io::Result<W> {
-    pack_for(locals, Owner::default(), to)
-}
-
-/// Writes the archive of [`pack`] with `owner` in each entry, for a reader that keeps the owners.
-pub fn pack_for<W: Write>(locals: &[PathBuf], owner: Owner, to: W) -> std::io::Result<W> {
+pub fn pack<W: Write>(locals: &[PathBuf], owner: Owner, to: W) -> std::io::Result<W> {
     let mut archive = tar::Builder::new(BufWriter::with_capacity(64 * 1024, to));
     for path in locals {
         let full = match path.file_name() {

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Error, Line, Result, Stream};
-use banquet_sdk_tools::shell::container::archive::{self, Keep};
+use banquet_sdk_tools::shell::container::archive::{self, Keep, Owner};
 use banquet_system::process;
 use bollard::models::ImageInspect;
 use bollard::query_parameters::BuildImageOptions;
@@ -217,7 +217,8 @@ impl Inputs {
         if let Some(directory) = &self.directory {
             let ignored = Ignored::read(directory, self.dockerfile.as_deref())?;
             for path in ignored.list(directory)? {
-                archive::append(&mut archive, &directory.join(&path), &path, Keep::Nothing)?;
+                let file = directory.join(&path);
+                archive::append(&mut archive, &file, &path, Keep::Nothing, Owner::default())?;
             }
         }
         archive.finish()
