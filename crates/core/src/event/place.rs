@@ -7,51 +7,42 @@ impl Place {
     pub(crate) const UNREPORTED: usize = 0;
 }
 
+/// The pattern of all events that have a place.
+macro_rules! event_at {
+    ($place:ident) => {
+        EventKind::Warned { place: $place, .. }
+            | EventKind::StepStarted { place: $place, .. }
+            | EventKind::StepRetried { place: $place, .. }
+            | EventKind::RoundFailed { place: $place, .. }
+            | EventKind::StepFinished { place: $place, .. }
+            | EventKind::Attempted { place: $place, .. }
+            | EventKind::ActionStarted { place: $place, .. }
+            | EventKind::ActionRetried { place: $place, .. }
+            | EventKind::ActionFinished { place: $place, .. }
+            | EventKind::ApprovalRequested { place: $place, .. }
+            | EventKind::ApprovalDecided { place: $place, .. }
+            | EventKind::Collected { place: $place, .. }
+            | EventKind::FaultSet { place: $place, .. }
+            | EventKind::FaultHealed { place: $place, .. }
+            | EventKind::HeartbeatSampled { place: $place, .. }
+            | EventKind::HeartbeatFinished { place: $place, .. }
+            | EventKind::TestFinished { place: $place, .. }
+            | EventKind::Printed { place: $place, .. }
+    };
+}
+
 impl EventKind {
     /// Where the event happened. None for `Attempted`, and for events of a whole run or subject.
     pub fn place(&self) -> Option<&Place> {
         match self {
-            Self::Warned { place, .. }
-            | Self::StepStarted { place, .. }
-            | Self::StepRetried { place, .. }
-            | Self::RoundFailed { place, .. }
-            | Self::StepFinished { place, .. }
-            | Self::ActionStarted { place, .. }
-            | Self::ActionRetried { place, .. }
-            | Self::ActionFinished { place, .. }
-            | Self::ApprovalRequested { place, .. }
-            | Self::ApprovalDecided { place, .. }
-            | Self::Collected { place, .. }
-            | Self::FaultSet { place, .. }
-            | Self::FaultHealed { place, .. }
-            | Self::HeartbeatSampled { place, .. }
-            | Self::HeartbeatFinished { place, .. }
-            | Self::TestFinished { place, .. }
-            | Self::Printed { place, .. } => Some(place),
+            event_at!(place) if !matches!(self, Self::Attempted { .. }) => Some(place),
             _ => None,
         }
     }
 
     pub(crate) fn place_mut(&mut self) -> Option<&mut Place> {
         match self {
-            Self::Warned { place, .. }
-            | Self::StepStarted { place, .. }
-            | Self::StepRetried { place, .. }
-            | Self::RoundFailed { place, .. }
-            | Self::StepFinished { place, .. }
-            | Self::Attempted { place, .. }
-            | Self::ActionStarted { place, .. }
-            | Self::ActionRetried { place, .. }
-            | Self::ActionFinished { place, .. }
-            | Self::ApprovalRequested { place, .. }
-            | Self::ApprovalDecided { place, .. }
-            | Self::Collected { place, .. }
-            | Self::FaultSet { place, .. }
-            | Self::FaultHealed { place, .. }
-            | Self::HeartbeatSampled { place, .. }
-            | Self::HeartbeatFinished { place, .. }
-            | Self::TestFinished { place, .. }
-            | Self::Printed { place, .. } => Some(place),
+            event_at!(place) => Some(place),
             _ => None,
         }
     }
