@@ -20,7 +20,6 @@ pub enum DiskErrors {
 /// A disk that is slow or fails. The default is a healthy disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DiskFault {
     /// The limit of requests a second.
     pub iops: Option<u64>,

@@ -1,6 +1,4 @@
 //! The values with which a driver's [`Network`](crate::Network) singles out links, peers and ports.
-//!
-//! Create the values with `default()` or `new`, and then set their fields.
 
 use std::net::IpAddr;
 
@@ -13,7 +11,6 @@ pub type Mac = [u8; 6];
 
 /// How a machine is attached to its networks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Interfaces {
     /// The addresses that the driver has given to it. Any other address may move to another machine.
     pub assigned: Vec<IpAddr>,

@@ -1,6 +1,4 @@
 //! The contract of a driver whose machines end with their main process, as containers do.
-//!
-//! Create the values with `default()`, and then set their fields.
 
 use std::net::IpAddr;
 
@@ -24,7 +22,6 @@ pub enum Role {
 
 /// A process of a machine.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Process {
     /// The driver's number for it, which may differ from that inside the machine.
     pub id: u32,
@@ -50,7 +47,6 @@ pub enum Phase {
 
 /// The latest start of the main process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Launch {
     /// Differs for each start.
     pub id: String,

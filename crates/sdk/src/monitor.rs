@@ -1,6 +1,4 @@
 //! The contract of a driver that measures its machines: their condition, their ports and their traffic.
-//!
-//! Create the values with `default()` or `new`, and then set their fields.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -111,7 +109,6 @@ pub struct Listeners {
 
 /// The packets of a machine. Packets that a network fault drops or delays count for their sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Traffic {
     /// Changes whenever the counters begin at zero again.
     pub epoch: u64,
@@ -147,7 +144,6 @@ pub struct PeerCounts {
 /// The packets in one direction: TCP, UDP and echo requests. Protocols without ports, such as VRRP, may
 /// count like UDP.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PacketCounts {
     /// All of them.
     pub packets: u64,

@@ -74,7 +74,6 @@ impl Switch {
 
 /// How a machine or its main process ended after it was asked to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Shutdown {
     /// The request, such as `SIGTERM` or `the power button`.
     pub request: String,

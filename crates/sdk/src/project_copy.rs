@@ -41,7 +41,6 @@ pub enum Publisher {
 
 /// A port that the project's files name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ServicePort {
     /// The suite of the member, such as `web-1` for a replica.
     pub suite: String,
@@ -59,7 +58,6 @@ pub struct ServicePort {
 
 /// A container that has a host port.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PortOwner {
     /// The engine's name of the container, without the leading slash.
     pub container: String,

@@ -286,11 +286,12 @@ impl Network for Qemu {
 
     async fn interfaces(&self, cx: &Context, state: &State) -> Result<Option<Interfaces>> {
         let hardware = self.machine(cx, state)?.record.hardware;
-        let mut interfaces = Interfaces::default();
-        interfaces.assigned = vec![hardware.address.into()];
-        interfaces.macs = vec![hardware.mac()];
-        interfaces.can_disturb_outgoing = true;
-        Ok(Some(interfaces))
+        Ok(Some(Interfaces {
+            assigned: vec![hardware.address.into()],
+            macs: vec![hardware.mac()],
+            can_disturb_outgoing: true,
+            ..Interfaces::default()
+        }))
     }
 
     async fn set(

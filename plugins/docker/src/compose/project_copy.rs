@@ -46,11 +46,12 @@ impl ProjectCopy for Compose {
                 .any(|it| it.public_port == Some(host_port))
         });
         Ok(found.map(|container| {
-            let mut owner = PortOwner::default();
-            owner.container = sharing::name_of(&container).into();
-            owner.is_member = container.labels.unwrap_or_default().get(PROJECT_LABEL)
-                == Some(&project_name(&cx.identity));
-            owner
+            let name = sharing::name_of(&container).into();
+            let labels = container.labels.unwrap_or_default();
+            PortOwner {
+                container: name,
+                is_member: labels.get(PROJECT_LABEL) == Some(&project_name(&cx.identity)),
+            }
         }))
     }
 

@@ -38,11 +38,11 @@ impl MainProcess for Docker {
         let switcher = self.switcher(cx, state).await?;
         let member = switcher.look_up().await?;
         let tree = Processes::new(&member).list().await?;
-        let processes = tree.entries.iter().map(|entry| {
-            let mut process = Process::default();
-            (process.id, process.role) = (entry.id, tree.role(entry));
-            (process.name, process.command_line) = (entry.name.clone(), entry.command_line.clone());
-            process
+        let processes = tree.entries.iter().map(|entry| Process {
+            id: entry.id,
+            name: entry.name.clone(),
+            command_line: entry.command_line.clone(),
+            role: tree.role(entry),
         });
         Ok(processes.collect())
     }
@@ -62,14 +62,13 @@ impl MainProcess for Docker {
             .container
             .state
             .unwrap_or_default();
-        let mut launch = Launch::default();
-        launch.id = found.started_at.unwrap_or_default();
-        launch.phase = match (found.restarting, found.running, found.paused) {
+        let id = found.started_at.unwrap_or_default();
+        let phase = match (found.restarting, found.running, found.paused) {
             (Some(true), ..) => Phase::Restarting,
             (_, Some(true), _) | (.., Some(true)) => Phase::Running,
             _ => Phase::Ended,
         };
-        Ok(launch)
+        Ok(Launch { id, phase })
     }
 
     async fn last_exit_code(&self, cx: &Context, state: &State) -> Result<Option<i64>> {

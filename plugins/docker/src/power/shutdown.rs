@@ -34,8 +34,10 @@ pub async fn run(
         .map_or(Duration::MAX, Duration::from_secs);
     let grace = limit.unwrap_or(grace);
     let signal = config.stop_signal.and_then(|it| parse_signal(&it).ok());
-    let mut shutdown = Shutdown::default();
-    shutdown.request = format!("SIG{}", signal.as_deref().unwrap_or("TERM"));
+    let mut shutdown = Shutdown {
+        request: format!("SIG{}", signal.as_deref().unwrap_or("TERM")),
+        ..Shutdown::default()
+    };
     if container::status(found) == Status::Paused {
         switch(engine, id, Power::Resume).await?;
     }

@@ -118,12 +118,16 @@ impl Machine<'_> {
         }
         let (started, offset) = (Instant::now(), console::end_offset(&self.member));
         let has_ended = self.request_shutdown().await?;
-        let mut shutdown = Shutdown::default();
-        (shutdown.request, shutdown.took) = ("the power button".into(), started.elapsed());
-        shutdown.forced_processes =
-            remaining_processes(&console::lines_after(&self.member, offset));
-        let is_forced = !has_ended || !shutdown.forced_processes.is_empty();
-        shutdown.forced_by = is_forced.then(|| "a power cut".into());
+        let took = started.elapsed();
+        let forced_processes = remaining_processes(&console::lines_after(&self.member, offset));
+        let is_forced = !has_ended || !forced_processes.is_empty();
+        let shutdown = Shutdown {
+            request: "the power button".into(),
+            took,
+            exit_code: None,
+            forced_by: is_forced.then(|| "a power cut".into()),
+            forced_processes,
+        };
         self.cut_power().await.map(|()| Some(shutdown))
     }
 

@@ -43,18 +43,21 @@ pub struct FlowEntry {
 
 impl From<Packets> for PacketCounts {
     fn from(packets: Packets) -> Self {
-        let mut counts = Self::default();
-        counts.packets = packets.all;
-        counts.attempts = packets.attempts;
-        counts.messages = packets.messages;
-        counts
+        Self {
+            packets: packets.all,
+            attempts: packets.attempts,
+            messages: packets.messages,
+        }
     }
 }
 
 impl From<Counts> for Traffic {
     fn from(counts: Counts) -> Self {
-        let mut traffic = Self::default();
-        (traffic.epoch, traffic.is_truncated) = (counts.epoch, counts.is_truncated);
+        let mut traffic = Self {
+            epoch: counts.epoch,
+            is_truncated: counts.is_truncated,
+            ..Self::default()
+        };
         for (remote, peer) in counts.peers {
             let remote = remote.map_or(Endpoint::Workstation, Endpoint::Address);
             let totals = traffic.peers.entry(remote).or_default();

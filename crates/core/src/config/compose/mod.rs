@@ -78,10 +78,13 @@ fn read_variants(
         let Some(name) = name.filter(|_| common.or(own).is_some()) else {
             continue;
         };
-        let (mut project, mut copy) = (Project::default(), CopyOptions::default());
-        copy.has_private_mounts = true;
-        copy.publishes_ports = true;
-        copy.keeps_restart_policies = true;
+        let mut project = Project::default();
+        let mut copy = CopyOptions {
+            has_private_mounts: true,
+            publishes_ports: true,
+            keeps_restart_policies: true,
+            ..CopyOptions::default()
+        };
         for level in [common, own].into_iter().flatten() {
             key::apply(&mut project, &mut copy, level, sources)?;
         }

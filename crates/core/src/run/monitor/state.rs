@@ -120,8 +120,11 @@ impl ClusterMonitor {
     ) -> impl FnOnce(Box<dyn PortStream>) -> Box<dyn PortStream> + use<> {
         let (tracks, instance) = (self.tracks.clone(), instance.to_owned());
         let count = move |attempts, messages| {
-            let mut counts = PacketCounts::default();
-            (counts.packets, counts.attempts, counts.messages) = (1, attempts, messages);
+            let counts = PacketCounts {
+                packets: 1,
+                attempts,
+                messages,
+            };
             locked(&tracks)
                 .traffic
                 .add_forwarded(&instance, port, counts);

@@ -499,8 +499,10 @@ mod tests {
 
     #[test]
     fn earlier_connection_counts_if_its_other_side_is_not_fully_measured() {
-        let mut truncated = Traffic::default();
-        truncated.is_truncated = true;
+        let truncated = Traffic {
+            is_truncated: true,
+            ..Traffic::default()
+        };
         for readings in [
             vec![("db", open_connection(1, false))],
             vec![("db", open_connection(1, false)), ("web", truncated)],

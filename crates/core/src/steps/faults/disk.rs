@@ -29,16 +29,16 @@ impl Declare for Disk {
     };
 
     fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let mut fault = DiskFault::default();
-        fault.iops = fields.number::<u32>("iops").map(u64::from);
-        fault.rate = fields.parse_spelling("rate", parse_rate);
-        fault.errors = fields
+        let iops = fields.number::<u32>("iops").map(u64::from);
+        let rate = fields.parse_spelling("rate", parse_rate);
+        let errors = fields
             .one_of("errors", &["writes", "all"])
             .map(|word| match word {
                 "writes" => DiskErrors::Writes,
                 _ => DiskErrors::All,
             });
-        if fault == DiskFault::default() || fault.iops == Some(0) || fault.rate == Some(0) {
+        let fault = DiskFault { iops, rate, errors };
+        if fault == DiskFault::default() || iops == Some(0) || rate == Some(0) {
             return Err(incomplete(
                 "`disk` needs `iops` or `rate` above 0, or `errors`",
                 "write `iops: 10`, `rate: 1MB` or `errors: writes` below it",

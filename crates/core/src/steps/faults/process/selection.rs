@@ -60,10 +60,12 @@ mod tests {
     use super::*;
 
     fn process(role: Role, line: &str) -> Process {
-        let mut process = Process::default();
-        (process.role, process.command_line) = (role, line.into());
-        process.name = line.split(' ').next().unwrap().into();
-        process
+        Process {
+            id: 0,
+            name: line.split(' ').next().unwrap().into(),
+            command_line: line.into(),
+            role,
+        }
     }
 
     #[test]
