@@ -106,6 +106,10 @@ impl Directive {
     }
 
     fn apply(&self, kind: char, value: &Value) -> Eval<String> {
+        // `format!` panics at larger widths.
+        if self.width.max(self.precision.unwrap_or(0)) > usize::from(u16::MAX) {
+            return beyond("a format wider than 65535 characters");
+        }
         let text = match kind {
             '}' => value.to_text(),
             's' => self.cut(value.to_text()),

@@ -86,10 +86,11 @@ fn picked(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Optio
                 }
             }
         }
-        "dig" => pairs::dig(machine, &args[1..], {
-            let number = int(one(&args[..args.len().min(1)])?)?;
-            element(list, number).unwrap_or(Value::Nil)
-        })?,
+        "dig" => {
+            let (first, rest) = args.split_at(args.len().min(1));
+            let found = element(list, int(one(first)?)?);
+            pairs::dig(machine, rest, found.unwrap_or(Value::Nil))?
+        }
         _ => return Ok(None),
     }))
 }
