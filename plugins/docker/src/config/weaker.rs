@@ -5,7 +5,7 @@ use banquet_sdk_tools::settings::weaker;
 use serde_json::Value;
 
 /// What `kitchen doctor` reports.
-pub(crate) const WEAKER: [WeakSetting; 7] = [
+pub(crate) const WEAKER: [WeakSetting; 9] = [
     WeakSetting {
         at: "/privileged",
         when: weaker::is_on,
@@ -36,12 +36,9 @@ pub(crate) const WEAKER: [WeakSetting; 7] = [
         means: "the container shares the host's network and reaches what listens on its loopback",
         instead: "Use a network of its own; members of a cluster have one anyway.",
     },
-    WeakSetting {
-        at: "/volumes/*",
-        when: is_engine,
-        means: "whoever is in the container rules the engine and with it the host",
-        instead: "Run an engine of its own inside, or do without.",
-    },
+    mounted_engine("/volume/*"),
+    mounted_engine("/volumes/*"),
+    mounted_engine("/binds/*"),
     WeakSetting {
         at: "/socket",
         when: is_open_port,
@@ -49,6 +46,15 @@ pub(crate) const WEAKER: [WeakSetting; 7] = [
         instead: "Use `ssh://`, or TLS with DOCKER_TLS_VERIFY and DOCKER_CERT_PATH.",
     },
 ];
+
+const fn mounted_engine(at: &'static str) -> WeakSetting {
+    WeakSetting {
+        at,
+        when: is_engine,
+        means: "whoever is in the container rules the engine and with it the host",
+        instead: "Run an engine of its own inside, or do without.",
+    }
+}
 
 fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_ascii_lowercase()
@@ -100,6 +106,9 @@ mod tests {
             "security_opt": "seccomp=unconfined", "network": "host",
             "volumes": ["/var/run/docker.sock:/var/run/docker.sock", "/data:/data"]});
         assert_eq!(weaker::findings(&section(weak), &WEAKER).len(), 5);
+        let socket = "/var/run/docker.sock:/var/run/docker.sock";
+        let other_keys = json!({"volume": socket, "binds": [socket]});
+        assert_eq!(weaker::findings(&section(other_keys), &WEAKER).len(), 2);
         let usual = json!({"privileged": false, "cap_add": "NET_ADMIN", "network": "test",
             "volumes": "/data", "socket": "unix:///var/run/docker.sock"});
         assert!(weaker::findings(&section(usual), &WEAKER).is_empty());
