@@ -12,7 +12,7 @@ use crate::report::lines::text::{minutes, nonzero_counts, safe};
 
 use banquet_core::run::Outcome;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
-use banquet_sdk::CaseStatus;
+use banquet_core::verdict::{Counts, Verdict};
 use banquet_system::Secrets;
 
 /// Bytes of a summary file. GitHub refuses one of more than a mebibyte as a whole.
@@ -43,7 +43,10 @@ pub(super) fn text(progress: &Progress, room: usize) -> String {
         "| | Result | Tests | Time |".into(),
         "| --- | --- | --- | --- |".into(),
     ];
-    lines.extend(progress.subjects.iter().map(row));
+    let verdict = Verdict::of(progress);
+    for (subject, judged) in progress.subjects.iter().zip(&verdict.subjects) {
+        lines.push(row(subject, Counts::of(judged.cases.iter())));
+    }
     lines.push(String::new());
     for subject in &progress.subjects {
         lines.extend(
@@ -72,7 +75,7 @@ pub(super) fn text(progress: &Progress, room: usize) -> String {
     text
 }
 
-fn row(subject: &Subject) -> String {
+fn row(subject: &Subject, counts: Counts) -> String {
     let (result, took) = match &subject.ended {
         Some((Outcome::Passed | Outcome::Reused(_), took)) => ("✅ passed", *took),
         Some((Outcome::Allowed(_), took)) => ("✅ allowed to fail", *took),
@@ -82,27 +85,12 @@ fn row(subject: &Subject) -> String {
         None => ("❌ not ended", Duration::ZERO),
     };
     let name = clean(&subject.name);
-    format!(
-        "| {name} | {result} | {} | {} |",
-        tests(subject),
-        minutes(took)
-    )
-}
-
-/// How many tests there were: `12 passed, 1 failed`.
-fn tests(subject: &Subject) -> String {
-    let count = |status| {
-        subject
-            .tests
-            .iter()
-            .filter(|it| it.case.status == status)
-            .count()
-    };
-    nonzero_counts([
-        (count(CaseStatus::Passed), "passed"),
-        (count(CaseStatus::Failed), "failed"),
-        (count(CaseStatus::Skipped), "skipped"),
-    ])
+    let tests = nonzero_counts([
+        (counts.passed, "passed"),
+        (counts.failed, "failed"),
+        (counts.skipped, "skipped"),
+    ]);
+    format!("| {name} | {result} | {tests} | {} |", minutes(took))
 }
 
 fn failure(subject: &Subject, failed: &Failed) -> String {

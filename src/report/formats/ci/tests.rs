@@ -2,12 +2,13 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use banquet_core::run::{Cause, Failure, Outcome};
+use banquet_core::run::{Cause, EventKind, Failure, Outcome};
 use banquet_core::verdict::progress::Progress;
+use banquet_sdk::{CaseStatus, TestCase};
 use proptest::prelude::*;
 
 use super::*;
-use crate::report::sample::{SampleRun, cluster, place};
+use crate::report::sample::{SampleRun, cluster, failure, place};
 use crate::report::tests::printed;
 use crate::report::{self, Level, Style};
 
@@ -343,6 +344,36 @@ fn the_summary_of_a_job_is_a_table_without_foreign_markup() {
         "{foreign}"
     );
     assert!(summary::text(&progress(&cluster()), 200).len() <= 200);
+}
+
+#[test]
+fn summary_of_a_job_counts_a_retried_test_once() {
+    let (name, title) = ("web", "verify web1");
+    let at = || place(name, "web1", &[1]);
+    let finished = |case| EventKind::TestFinished { place: at(), case };
+    let no = failure(Cause::Verify, "exit code 1");
+    let mut sample = SampleRun::new(&[name]);
+    sample
+        .subject(name, "test", &["web1"], &[title])
+        .step(at(), title, 1)
+        .starts(at(), "verify")
+        .add(finished(TestCase::failed("answers", "500")))
+        .ends(at(), "verify", Outcome::Failed(no.clone()))
+        .add(EventKind::StepRetried {
+            place: at(),
+            title: title.into(),
+            attempt: 1,
+            failure: no,
+        })
+        .step(at(), title, 2)
+        .starts(at(), "verify")
+        .add(finished(TestCase::new("answers", CaseStatus::Passed)))
+        .ends(at(), "verify", Outcome::Passed)
+        .stepped(at(), title, 2, Outcome::Passed)
+        .finished(name, Outcome::Passed)
+        .over();
+    let text = summary::text(&progress(&sample), 100_000);
+    assert!(text.contains("| ✅ passed | 1 passed |"), "{text}");
 }
 
 #[test]
