@@ -59,11 +59,6 @@ impl Plugin {
         })
     }
 
-    /// Where it is.
-    pub fn path(&self) -> &Path {
-        &self.program.path
-    }
-
     /// What it says of itself; starts it where that is not known yet, and blocks the thread until
     /// it has answered.
     pub fn hello(self: &Arc<Self>) -> Result<&Initialized> {
