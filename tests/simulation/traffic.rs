@@ -161,6 +161,18 @@ fn each_kind_of_fault_in_chaos_must_be_met() {
 }
 
 #[test]
+fn faults_of_power_in_chaos_do_not_share_their_evidence() {
+    let chaos_with_one_check = |faults| {
+        format!(
+            "concurrent: [{{chaos: {{faults: [{faults}], members: [b], every: 10s, for: 200s, min_in_service: 0}}}}, \
+             {{heartbeat: {{http: 'http://a/', every: 100ms, count: 140}}}}]"
+        )
+    };
+    assert_met(&[&chaos_with_one_check("kill")]);
+    assert_weak(&[&chaos_with_one_check("kill, stop")], "fault-not-met");
+}
+
+#[test]
 fn released_codes_accept_the_new_warning() {
     for code in ["fault-not-met", "fault-not-observed", "fault-out-of-reach"] {
         assert_met(&[

@@ -125,7 +125,12 @@ fn every_kind_of_step_that_a_release_passed_is_skipped_by_resume() {
         let record = project.read(&format!("{release}.yml"));
         project.write(".kitchen/clusters/shop-debian-121.yml", &record);
         let resumed = project.kitchen("test --resume").succeeds();
-        resumed.prints("Step 19 of 20").prints_no("Step 18 of 20");
+        let resumed = resumed.prints("Step 19 of 20").prints_no("Step 18 of 20");
+        let transcript = resumed.transcript();
+        assert!(
+            transcript.contains("`--resume` cannot tell"),
+            "{transcript}"
+        );
     }
 }
 

@@ -181,6 +181,24 @@ fn unusual_characters_are_left_alone_where_they_are_text() {
 }
 
 #[test]
+fn syntax_errors_have_advice_for_their_cause() {
+    for (text, advice) in [
+        ("x-a: \"C:\\dir\"\n", "a backslash begins an escape"),
+        ("x-a: \"C:\\Users\"\n", "a backslash begins an escape"),
+        ("x-a: &db.old 1\n", "name of an anchor"),
+        ("x-a: *.log\n", "name of an anchor"),
+        ("x-a:\n\tb: 1\n", "replace the tabs"),
+        ("x-a: {{peers.db.address}}\n", "put all of it in quotes"),
+        ("x-a: {{peers.db.address}}:80\n", "put all of it in quotes"),
+    ] {
+        let dir = project(&[("kitchen.yml", text.as_bytes())]);
+        let problems = survey(&options(dir.path())).1;
+        let help = problems[0].help.as_deref().unwrap_or_default();
+        assert!(help.contains(advice), "{text:?}: {help}");
+    }
+}
+
+#[test]
 fn typographic_quotes_are_named() {
     for (text, at, quote) in [
         ("x-a: “b”\n", "1:6", '“'),
