@@ -67,7 +67,7 @@ pub enum Request {
         gateway: Ipv4Addr,
         /// The workstation's name server.
         name_server: Option<Ipv4Addr>,
-        /// The file of [`Permits`](crate::internet::Permits), read at every connection.
+        /// The file of [`Permits`], read at every connection.
         permits: PathBuf,
     },
     /// Make an instance and stay as its first process.

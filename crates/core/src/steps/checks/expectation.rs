@@ -27,7 +27,7 @@ pub(super) const EXPECT: Key = key! {
     })]), default "0"
 };
 
-/// What must come of a command.
+/// The key `expect`: the exit code and the output that a command must have.
 #[derive(Default, PartialEq, Serialize)]
 pub(crate) struct Expect {
     /// The exit code with which the command must end.

@@ -20,7 +20,7 @@ pub struct FaultsAndHeartbeats {
 
 #[derive(Clone, Debug)]
 pub struct LiveHeartbeat {
-    /// What has come of it so far.
+    /// Until it has finished, only the counts are set.
     pub result: Heartbeat,
     /// How long the last answer took, in microseconds; none while questions are lost.
     pub last: Option<u64>,

@@ -10,7 +10,6 @@ use crate::step::{Fault, Serialize};
 /// Faults by chance; the seed decides all of it.
 #[derive(Clone, Serialize)]
 pub(crate) struct Chaos {
-    /// What may happen.
     pub faults: Vec<Arc<dyn Fault>>,
     /// From one fault to the next.
     pub every: Duration,

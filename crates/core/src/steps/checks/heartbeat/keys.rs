@@ -51,7 +51,6 @@ const PROBES: [&str; 4] = key_names(KEYS);
 /// A question that is asked over and over, by the suite of its step or by the workstation.
 #[derive(Serialize, Clone)]
 pub(crate) struct Heartbeat {
-    /// What is asked.
     pub probe: Probe,
     /// From one question to the next, however late answers are.
     pub every: Duration,
