@@ -38,7 +38,8 @@ pub(crate) fn describe_keys(step: &Step) -> Value {
 
 /// All that is written of a step or block, without its place in the file.
 pub(crate) fn describe_node(node: &StepNode) -> Value {
-    let options = without_empty_keys(json!(node.options()));
+    // An empty `files_except` differs from none. Each build begins `--reuse` anew, so new options do no harm.
+    let options = json!(node.options());
     match node {
         StepNode::Step(step) => {
             json!([

@@ -223,6 +223,19 @@ fn resume_goes_on_at_the_step_that_failed() {
 }
 
 #[test]
+fn reuse_notices_that_a_converge_must_also_keep_the_files() {
+    let describe = |idempotent: &str| {
+        let text = format!(
+            "driver: dummy\nplatforms: [{{name: host}}]\nsuites: [{{name: a}}]\n\
+             multisuites: [{{name: one, steps: [converge a, {{step: converge a, idempotent: {idempotent}}}]}}]"
+        );
+        let matrix = Matrix::build(&load(&text).unwrap(), &dummies()).unwrap();
+        super::fingerprint::describe_node(&matrix.clusters[0].steps[1])
+    };
+    assert_ne!(describe("true"), describe("{files: true}"));
+}
+
+#[test]
 fn a_driver_that_can_do_something_else_says_so() {
     use banquet_sdk::Power::{Reboot, Start, Stop};
     let mut registry = dummies();
