@@ -85,8 +85,13 @@ impl Head {
             is_wide,
             is_clean: !has_mark && !is_wide && line_end != Some(&b'\r'),
         };
+        // dash skips the NULs of UTF-16, and would run such a file with its carriage returns.
+        let is_utf16 = matches!(
+            bytes,
+            [1..=126, 0, 1..=126, 0, ..] | [0, 1..=126, 0, 1..=126, ..]
+        );
         let is_binary = line.starts_with(['\x7F', '\x1F'])
-            || (line.contains('\0') && !has_extension(SHELL_EXTENSIONS));
+            || (line.contains('\0') && !is_utf16 && !has_extension(SHELL_EXTENSIONS));
         head.language = match head.program() {
             _ if is_binary || has_extension(WINDOWS_EXTENSIONS) => Language::Opaque,
             Some(program) if is_shell(program) || program == "bats" => Language::Shell,

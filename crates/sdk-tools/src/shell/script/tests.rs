@@ -117,6 +117,18 @@ fn script_without_a_clean_version_is_refused_by_name() {
 }
 
 #[test]
+fn utf16_without_a_mark_or_an_extension_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("check");
+    for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let units = "test bad != bad\r\n".encode_utf16();
+        std::fs::write(&path, units.flat_map(to_bytes).collect::<Vec<_>>()).unwrap();
+        let error = Script::read(&path, Head::read(&path).unwrap()).unwrap_err();
+        assert!(error.message.contains("it is UTF-16"), "{error}");
+    }
+}
+
+#[test]
 fn user_data_is_cleaned_unless_it_is_for_windows_or_binary() {
     let clean = |bytes: Vec<u8>| clean_user_data(Path::new("data"), bytes).unwrap();
     for save in SAVED_FORMS {
