@@ -79,7 +79,9 @@ pub fn read(path: &Path) -> Result<String> {
     };
     let bytes =
         banquet_system::outside::file::read(path, LARGEST).map_err(|error| failed(&error))?;
-    let (text, ..) = declared_encoding(&bytes).unwrap_or(UTF_8).decode(&bytes);
+    // Some tools write UTF-8 whatever they declare. Read as declared, a secret would not be recognised.
+    let declared = declared_encoding(&bytes).filter(|_| str::from_utf8(&bytes).is_err());
+    let (text, ..) = declared.unwrap_or(UTF_8).decode(&bytes);
     if text.contains('\0') {
         return Err(failed(
             &"it has NUL bytes and may be UTF-16 without a byte order mark; write it as UTF-8",
@@ -153,6 +155,7 @@ mod tests {
             utf16(format!("\u{FEFF}{}", xml("utf-16")), u16::to_le_bytes),
             utf16(format!("\u{FEFF}{}", xml("utf-8")), u16::to_le_bytes),
             utf16(format!("\u{FEFF}{}", xml("UTF-16BE")), u16::to_be_bytes),
+            xml("ISO-8859-1").into_bytes(),
             latin1(xml("ISO-8859-1")),
             latin1(xml("Windows-1252")),
         ] {
