@@ -171,5 +171,18 @@ fn is_block_kind(action: &str) -> bool {
 
 fn first_word_as_action(text: &str) -> Option<&'static str> {
     let word = text.split([' ', ':']).next()?;
-    Form::named(word).map(|form| form.word)
+    // Later steps, such as `upgrade`, did not exist. A name of the user's can begin with their words.
+    let form = Form::named(word).filter(|form| Form::is_reserved(form.word))?;
+    Some(form.word)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_steps_of_the_first_releases_are_read_from_a_title() {
+        assert_eq!(first_word_as_action("kill db"), Some("kill"));
+        assert_eq!(first_word_as_action("upgrade the schema"), None);
+    }
 }
