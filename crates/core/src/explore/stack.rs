@@ -361,7 +361,7 @@ impl Stack {
 
     /// Whether the setup has commands that `recreate` does not repeat.
     pub(super) fn has_setup_commands(&self) -> bool {
-        let is_command = |step: &Step| matches!(step.form().word, "exec" | "run");
+        let is_command = |step: &Step| matches!(step.form().word, "exec" | "run" | "upgrade");
         let mut setup = self.cluster.steps[..self.template.inherited].iter();
         self.settings.prepare.is_some() || setup.any(|node| node.has(&is_command))
     }
