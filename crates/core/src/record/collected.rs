@@ -196,7 +196,12 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (original, target) = (root.path().join("original"), root.path().join("target"));
         private::replace(&original.join(name), bytes).unwrap();
-        publish(&original, &target, &Secrets::new(["swordfish".into()])).unwrap();
+        publish(
+            &original,
+            &target,
+            &Secrets::new(["swordfish".into(), "pässword1".into()]),
+        )
+        .unwrap();
         let has_stayed = fs::read(original.join(name)).is_ok_and(|kept| kept == bytes);
         (fs::read(target.join(name)).unwrap(), has_stayed)
     }
@@ -238,7 +243,11 @@ mod tests {
 
     #[test]
     fn secret_in_wide_text_without_a_mark_is_withheld() {
-        for text in ["is swordfish\n", "user = ann\r\npassword = made-here\r\n"] {
+        for text in [
+            "is swordfish\n",
+            "is pässword1\n",
+            "user = ann\r\npassword = made-here\r\n",
+        ] {
             let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
             let utf32 = text.chars().map(u32::from).flat_map(u32::to_be_bytes);
             for bytes in [[b"log\n", &utf16[..]].concat(), utf16, utf32.collect()] {
