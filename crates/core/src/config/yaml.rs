@@ -305,7 +305,7 @@ impl Reader<'_> {
                     key.span,
                     "not text",
                 )
-                .help("If a value begins with `{{`, put all of it in quotes.")),
+                .help(syntax::QUOTE_EXPRESSION)),
             other => {
                 let written = match other {
                     Value::Scalar(value) => value.to_string(),

@@ -10,6 +10,8 @@ use super::typography::{self, DOUBLE_QUOTES, Lookalike, SINGLE_QUOTES, USE_STRAI
 use crate::config::problem::{Problem, SPACE_AFTER_COLON, Severity, lacks_space};
 use crate::config::source::{Source, Span, small};
 
+pub(super) const QUOTE_EXPRESSION: &str = "If a value begins with `{{`, put all of it in quotes.";
+
 pub(super) fn to_span(source: &Source, file: u16, place: Place) -> Span {
     Span {
         file,
@@ -85,6 +87,7 @@ fn advice(reason: &str, nearby: &[&str]) -> &'static str {
         code.contains(DOUBLE_QUOTES)
             || words.any(|it| it.starts_with(SINGLE_QUOTES) || it.ends_with(SINGLE_QUOTES))
     };
+    let has_bare_expression = |line: &&str| line.contains(": {{") || line.contains("- {{");
     if reason.contains("escape") || reason.contains("hexdecimal") {
         "In double quotes, a backslash begins an escape. Use single quotes, or write it twice."
     } else if reason.contains("alphabetic or numeric") {
@@ -94,6 +97,8 @@ fn advice(reason: &str, nearby: &[&str]) -> &'static str {
         "YAML is indented with spaces: replace the tabs."
     } else if nearby.iter().any(has_typographic_quote) {
         USE_STRAIGHT_QUOTES
+    } else if nearby.iter().any(has_bare_expression) {
+        QUOTE_EXPRESSION
     } else if nearby.first().is_some_and(|line| lacks_space(line)) {
         SPACE_AFTER_COLON
     } else {
