@@ -54,7 +54,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         service.start.push(step("start", action, limit.clone()));
     }
     service.base_suite = node.get(BASE_NAME).and_then(Node::as_str).map(String::from);
-    service.process = fields.pattern("process");
+    service.process = fields.process_pattern("process");
     service.is_exempt_from_mutation = fields.take("mutate").is_some() && !fields.flag("mutate");
     collect(&mut fields, &mut service);
     service

@@ -240,21 +240,38 @@ impl<'a, 'p> Fields<'a, 'p> {
         Fields::new(map, keys, self.sources, self.problems)
     }
 
-    /// A regular expression, as text.
+    /// A regular expression that searches output. It cannot look around, so its time is linear.
     pub fn pattern(&mut self, key: &'static str) -> Option<String> {
+        self.check_pattern(key, |text| {
+            let error = regex::Regex::new(text).err()?.to_string();
+            // The lines before the reason only repeat the text.
+            Some(error.rsplit("error: ").next()?.to_owned())
+        })
+    }
+
+    /// A regular expression for command lines, which can look around.
+    pub fn process_pattern(&mut self, key: &'static str) -> Option<String> {
+        self.check_pattern(key, |text| {
+            Some(fancy_regex::Regex::new(text).err()?.to_string())
+        })
+    }
+
+    fn check_pattern(
+        &mut self,
+        key: &'static str,
+        find_error: fn(&str) -> Option<String>,
+    ) -> Option<String> {
         let text = self.text(key)?;
         // An expression is only known to be a pattern once it is evaluated.
         if text.contains("{{") {
             return Some(text);
         }
-        match fancy_regex::Regex::new(&text) {
-            Ok(_) => Some(text),
-            Err(error) => {
-                let node = self.take(key)?;
-                let message = format!("`{text}` is not a regular expression: {error}");
-                self.report(Problem::error(message), node, "here")
-            }
-        }
+        let Some(error) = find_error(&text) else {
+            return Some(text);
+        };
+        let node = self.take(key)?;
+        let message = format!("`{text}` is not a regular expression: {error}");
+        self.report(Problem::error(message), node, "here")
     }
 
     /// A list of texts; one text is a list as well.

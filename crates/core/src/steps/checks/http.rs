@@ -40,13 +40,18 @@ impl HttpCheck {
         let mut inner = fields.inner("http")?;
         let url = inner.text("url");
         let method = inner.is_declared("method").then(|| inner.text("method"));
+        let method = method.flatten().as_deref().unwrap_or("GET").to_uppercase();
+        if hyper::Method::from_bytes(method.as_bytes()).is_err() {
+            let node = inner.take("method")?;
+            inner.wrong::<()>("method", node, "one word, such as POST");
+        }
         let status = inner.number("status");
         let body = inner.pattern("body");
         let trust = Trust::read(&mut inner);
         inner.finish("`http`");
         Some(Self {
             url: url?,
-            method: method.flatten().as_deref().unwrap_or("GET").to_uppercase(),
+            method,
             status,
             body,
             trust,

@@ -249,6 +249,24 @@ mod tests {
     }
 
     #[test]
+    fn request_that_cannot_be_sent_or_judged_is_refused() {
+        for (key, message) in [
+            ("method: 'GET,POST'", "`method` must be one word"),
+            (
+                r#"body: '{"ok":true}'"#,
+                "is not a regular expression: repetition",
+            ),
+            (
+                "body: 'ok(?= GET)'",
+                "is not a regular expression: look-around",
+            ),
+        ] {
+            let step = format!("{{heartbeat: {{http: {{url: 'http://a/', {key}}}, count: 1}}}}");
+            assert_refused(&step, message);
+        }
+    }
+
+    #[test]
     fn plan_shows_its_demands() {
         assert_planned(
             "{heartbeat: {tcp: 'a:80', from: b, count: 3}}",

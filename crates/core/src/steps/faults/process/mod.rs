@@ -160,7 +160,9 @@ impl Signal {
 
     /// `None` if the step has no `process`.
     pub(super) fn read(fields: &mut Fields<'_, '_>, signal: &str) -> Option<Self> {
-        let pattern = fields.pattern("process").filter(|it| it != "false")?;
+        let pattern = fields
+            .process_pattern("process")
+            .filter(|it| it != "false")?;
         Some(Self {
             pattern: (pattern != "true").then_some(pattern),
             signal: signal.into(),
