@@ -39,9 +39,13 @@ impl Reports {
             Vec::new()
         };
         for path in &self.junit {
-            let read = cases::read(&directory.join(path)).and_then(|it| cases::junit(&it));
-            all.extend(read.map_err(|it| {
-                it.hint(format!("The command must write a JUnit report to exactly this path: {path}. If a Compose service writes it, list its directory in `shared`."))
+            let file = directory.join(path);
+            let read = cases::read(&file).and_then(|text| cases::junit(&text));
+            all.extend(read.map_err(|error| {
+                if file.exists() {
+                    return error;
+                }
+                error.hint(format!("The command must write a JUnit report to exactly this path: {path}. If a Compose service writes it, list its directory in `shared`."))
             })?);
         }
         Ok(cases::distinct(all))
