@@ -20,7 +20,7 @@ pub(crate) fn is_needed(cx: &Context) -> bool {
     cx.shell() == Shell::PowerShell && cx.plugins.transport == "winrm" && !has_own
 }
 
-/// Notes `password` in the state, if it [is needed](is_needed). `ask` is called every `interval` until it
+/// Notes `password` in the state, if it is needed. `ask` is called every `interval` until it
 /// returns the encrypted password in Base64. The key is `ssh_key` of the state or of the transport.
 pub async fn note<F>(
     cx: &Context,
