@@ -57,8 +57,10 @@ impl FaultTarget<'_> {
             job, member, scope, ..
         } = self.machine;
         let name = &member.instance.name;
-        // Only faults that commands set are stored with their tag.
-        let has_tag = |entry: &LedgerEntry| !self.tag.is_empty() && entry.tag() == self.tag;
+        // A fault of the driver is among the deferred ones whenever it is being undone.
+        let has_tag = |entry: &LedgerEntry| {
+            entry.fault.uses_commands() && !self.tag.is_empty() && entry.tag() == self.tag
+        };
         if !self.may_restart || job.ledger.deferred(name).iter().any(has_tag) {
             return None;
         }
