@@ -76,7 +76,7 @@ fn workload_ignores_other_lines_and_gives_the_id_only_once() {
     with_workload(keys)
         .kitchen("test")
         .succeeds()
-        .prints("the rules hold for 12 writes");
+        .prints("found no damage in 12 writes");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn read_may_fail_in_its_pipe_until_there_is_a_line() {
     ))
     .kitchen("test")
     .succeeds()
-    .prints("the rules hold for");
+    .prints("found no damage in");
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn workload_begins_no_write_after_its_time() {
     with_workload("write: ./add, read: cat ids, for: 100ms, count: 1000000")
         .kitchen("test")
         .succeeds()
-        .prints("the rules hold for");
+        .prints("found no damage in");
 }
 
 #[test]

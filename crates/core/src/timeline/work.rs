@@ -26,6 +26,9 @@ pub struct Problem {
     pub kind: ProblemKind,
     /// A clause, such as "2 acknowledged writes are lost".
     pub summary: String,
+    /// The number of damaged pieces, or 0 if an earlier release has stored it.
+    #[serde(default)]
+    pub count: usize,
     /// The first of the damaged pieces.
     pub pieces: Vec<Piece>,
 }
@@ -142,6 +145,7 @@ impl Problem {
         Self {
             kind,
             summary: summary.into(),
+            count: 0,
             pieces: Vec::new(),
         }
     }

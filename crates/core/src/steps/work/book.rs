@@ -140,6 +140,7 @@ impl Book {
         Problem {
             kind,
             summary: format!("{} {verb} {state}", count_of(pieces.len(), noun)),
+            count: pieces.len(),
             pieces: named.map(|piece| self.describe_piece(*piece)).collect(),
         }
     }

@@ -350,7 +350,7 @@ impl<'a> Client<'a> {
             ..
         } = self.book().summarize();
         format!(
-            "the rules hold for {} ({acknowledged} acknowledged)",
+            "found no damage in {} ({acknowledged} acknowledged)",
             count_of(written, "write")
         )
     }
