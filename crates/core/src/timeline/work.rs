@@ -153,7 +153,7 @@ impl Problem {
     /// `read` is the name of the command, and `length` the number of its lines, in words.
     pub(crate) fn stalled_read(read: &str, length: &str) -> Self {
         let summary = format!(
-            "{read} stays at {length} and lacks new ids, even without a fault, so it probably returns only a page"
+            "{read} stays at {length} and lacks new ids, even without a fault: either a worker has stopped, or it returns only a page"
         );
         Self::new(ProblemKind::Paged, summary)
     }
@@ -170,10 +170,10 @@ impl Problem {
                 "If acknowledged ids do not appear, either a worker has stopped, or a `read` prints only its first page. If the cluster needs more time, raise `recovers`."
             }
             ProblemKind::Unusable => {
-                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. In a shell, put single quotes around a `--write` that names this variable. `read` must print the id of each effect, alone on a line, and not only a page of them."
+                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. In a shell, put single quotes around a `--write` that names this variable. `read` must print the id of each effect once, on lines that have nothing but ids, and not only a page of them. Select only that column, or use `jq` or `cut`."
             }
             ProblemKind::Paged => {
-                "Let it print all ids: follow the pages, raise their size, or ask the database."
+                "If the missing ids are stored, let it print them all: follow the pages, raise their size, or ask the database."
             }
             ProblemKind::NotReached => {
                 "A sweep sees TCP between members. It cannot tell messages apart that differ in every run, as on some encrypted or multiplexed links. Reduce the other traffic on such a link, or test it with a `workload` beside plain faults."

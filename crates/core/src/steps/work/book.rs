@@ -66,6 +66,7 @@ pub(super) struct Source {
     pub lines: usize,
     pub most_lines: usize,
     pub mixed_line: Option<String>,
+    pub is_unreadable: bool,
 }
 
 pub(crate) struct Book {
@@ -119,6 +120,7 @@ impl Book {
             source.lines = listing.lines;
             source.most_lines = source.most_lines.max(listing.lines);
             source.mixed_line = listing.mixed_line;
+            source.is_unreadable = listing.is_unreadable;
         }
     }
 
@@ -179,6 +181,18 @@ impl Book {
             return None;
         }
         newest.counts.iter().position(|count| *count == 0)
+    }
+
+    /// Describes a source that has printed ids, but in a form in which none counts.
+    pub(super) fn explain_unreadable(&self) -> Option<String> {
+        let source = self.sources.iter().find(|source| source.is_unreadable)?;
+        let line = source.mixed_line.as_ref()?;
+        self.read_error.is_none().then(|| {
+            format!(
+                "{} prints ids only among other text, or in several columns: {line}",
+                source.name
+            )
+        })
     }
 
     /// Why the newest piece is not done.

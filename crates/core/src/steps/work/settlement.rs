@@ -61,6 +61,16 @@ impl Settlement {
 
     /// Call it after each read, with the time at which that began.
     pub fn decide(&mut self, book: &Book, now: Duration) -> Next {
+        match (self.choose_next(book, now), book.explain_unreadable()) {
+            // The ids that seem to be missing may be in that line.
+            (Next::Failed(_), Some(reason)) => {
+                Next::Failed(Problem::new(ProblemKind::Unusable, reason))
+            }
+            (next, _) => next,
+        }
+    }
+
+    fn choose_next(&mut self, book: &Book, now: Duration) -> Next {
         self.time_left = None;
         let (older, new) = book.entries.split_at(self.first_new_piece);
         let complete = older.iter().filter(|entry| entry.is_complete()).count()
