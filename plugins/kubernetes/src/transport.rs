@@ -1,5 +1,6 @@
 //! The transport: reaches pods through the API server.
 
+use std::io::{IsTerminal, stdin};
 use std::process::Command;
 
 use banquet_sdk::lenient::Seconds;
@@ -74,7 +75,8 @@ impl Transport for KubernetesTransport {
         let mut command = Command::new(settings.kubectl_command);
         command.env("KUBECONFIG", files);
         command.args(access.context.map(|name| format!("--context={name}")));
-        command.args(["exec", "-it", "-n", &pod.object.namespace, &pod.object.name]);
+        command.args(["exec", if stdin().is_terminal() { "-it" } else { "-i" }]);
+        command.args(["-n", &pod.object.namespace, &pod.object.name]);
         command.args(["-c", &pod.container, "--", "sh", "-c", LOGIN]);
         Ok(LoginCommand(command))
     }

@@ -1,5 +1,6 @@
 //! The transport: reaches containers through their engine.
 
+use std::io::{IsTerminal, stdin};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
@@ -211,7 +212,7 @@ impl Transport for DockerTransport {
         };
         let mut command = Command::new(&program);
         command.args(engine_arguments(&program, &endpoint));
-        command.args(["exec", "-it"]);
+        command.args(["exec", if stdin().is_terminal() { "-it" } else { "-i" }]);
         if let Some(user) = &settings.username {
             command.args(["-u", user]);
         }
