@@ -10,6 +10,10 @@ use super::explain::StartError;
 use crate::containers::{boot, container, find};
 use crate::engine::client::Engine;
 
+/// The exit code after SIGKILL.
+const KILLED: i64 = 137;
+const SERVICE_LABEL: &str = "com.docker.compose.service";
+
 /// A container, and what is expected of it.
 #[derive(Clone, Debug)]
 pub struct Subject {
@@ -93,6 +97,12 @@ impl Subject {
         let mut how = boot::describe_exit(engine, &self.container, found).await;
         if state.oom_killed == Some(true) {
             how = format!("ran out of memory and {how}");
+        } else if state.exit_code == Some(KILLED)
+            && let Some(owner) = find_process_owner(engine, found).await
+        {
+            how = format!(
+                "shares the processes of {owner} (`pid`), so it is killed whenever {owner} stops. It {how}"
+            );
         }
         if self.allow_exit {
             Health::Down(how)
@@ -143,6 +153,13 @@ impl Subject {
         error.hints.extend(hint.map(String::from));
         StartError::in_service(&self.suite, error)
     }
+}
+
+/// The service whose processes `found` shares.
+async fn find_process_owner(engine: &Engine, found: &ContainerInspectResponse) -> Option<String> {
+    let mode = found.host_config.as_ref()?.pid_mode.as_deref()?;
+    let owner = find::inspect(engine, mode.strip_prefix("container:")?).await;
+    owner.ok()??.config?.labels?.remove(SERVICE_LABEL)
 }
 
 fn check_status(found: &ContainerInspectResponse) -> Option<HealthStatusEnum> {

@@ -15,7 +15,7 @@ use super::step::{perform, prepare_watchers};
 use crate::event::{Cause, Failure, FailureKind};
 use crate::matrix::{FailureReason, Step, StepNode, StepOptions, TimeLimit};
 use crate::run::monitor::{cause, checkpoints};
-use crate::run::observers::expected_failure::Captured;
+use crate::run::observers::expected_failure::{Captured, explain_other_failure};
 use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::mistake::is_mistake;
 use crate::run::observers::observe::observe_check;
@@ -145,8 +145,6 @@ impl Attempt<'_> {
         reason: Option<&FailureReason>,
         output: &Captured,
     ) -> Result<(), Failure> {
-        const OTHER: &str =
-            "`expect_failure` expects that the step itself says no, and this is another failure.";
         match ended {
             // A step that was left out might have failed.
             Ok(()) if !self.node.left_out().is_empty() => Ok(()),
@@ -170,7 +168,7 @@ impl Attempt<'_> {
                         .hint(format!("The failure was: {}", failure.message)))
                 }
             },
-            Err(failure) => Err(failure.hint(OTHER)),
+            Err(failure) => Err(explain_other_failure(failure, output)),
         }
     }
 

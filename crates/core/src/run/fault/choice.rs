@@ -15,6 +15,9 @@ use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
 use crate::run::services::health::check_services;
 
+const MORE_MEMBERS: &str =
+    "Choose fewer members, or bring some back first with `heal` or `create`.";
+
 /// A member that takes longer does not have the role.
 const ANSWER: Duration = Duration::from_secs(30);
 
@@ -53,10 +56,10 @@ pub(in crate::run) async fn groups<'a>(
         groups[*index].extend(chosen);
     }
     if groups.iter().any(Vec::is_empty) {
-        return Err(Failure::refusal(format!(
-            "{}: no member is left to choose",
-            step.text
-        )));
+        return Err(
+            Failure::refusal(format!("{}: no member is left to choose", step.text))
+                .hint(MORE_MEMBERS),
+        );
     }
     let names: Vec<_> = groups
         .iter()
@@ -140,7 +143,8 @@ impl<'a> Chooser<'a> {
                             "{}: {count} members are needed, and {} are left",
                             self.step.text,
                             all.len()
-                        )));
+                        ))
+                        .hint(MORE_MEMBERS));
                     }
                     all.truncate(count);
                     Ok(all)

@@ -24,7 +24,8 @@ pub(in crate::run) async fn open_runner(machine: &Machine<'_>) -> Result<Runner,
             machine.instance().name,
             broken.step
         );
-        return Err(Failure::refusal(message));
+        return Err(Failure::refusal(message)
+            .hint("Set this fault earlier, or bring the member back first with `heal`."));
     }
     Runner::new(machine.job, Some(machine.member), machine.scope).await
 }

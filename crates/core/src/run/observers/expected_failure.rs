@@ -87,6 +87,27 @@ impl Captured {
     }
 }
 
+/// Says why `expect_failure` does not accept `failure`, and after a signal, what would.
+pub(crate) fn explain_other_failure(failure: Failure, output: &Captured) -> Failure {
+    const OTHER: &str =
+        "`expect_failure` expects that the step itself says no, and this is another failure.";
+    const SIGNALLED: i32 = 128;
+
+    let code = failure.exit_code.or(locked(&output.0).exit_code);
+    let is_signal = |code: &i32| (SIGNALLED + 1..=SIGNALLED + 64).contains(code);
+    let Some(code) = code.filter(is_signal) else {
+        return failure.hint(OTHER);
+    };
+    let signal = match code - SIGNALLED {
+        9 => "SIGKILL".into(),
+        15 => "SIGTERM, which the `timeout` of BusyBox sends".into(),
+        number => format!("signal {number}"),
+    };
+    failure.hint(OTHER).hint(format!(
+        "Exit code {code} stands for {signal}. If you expect that, write `expect_failure: {{exit_code: {code}}}`."
+    ))
+}
+
 fn tail(text: &str, bytes: usize) -> &str {
     &text[text.ceil_char_boundary(text.len().saturating_sub(bytes))..]
 }

@@ -13,6 +13,8 @@ use crate::run::members::member::Member;
 use crate::state::{Impact, Site};
 use crate::timeline::Observed;
 
+const SAME_SIDE: &str = "A network fault cannot separate them. Put them on the same side, or use `pause` or `kill` on one of them.";
+
 type Groups<'a> = Vec<Vec<&'a Member>>;
 
 /// Whether `member` is a service without a network stack on which faults can be set.
@@ -111,7 +113,7 @@ fn with_network_owners<'a>(
             } else if is_named(sidecar) {
                 let (sidecar, owner) = (&sidecar.instance.suite, &owner.instance.suite);
                 let message = format!("{text}: {sidecar} and {owner} share one network stack");
-                return Err(Failure::new(Cause::Config, message));
+                return Err(Failure::new(Cause::Config, message).hint(SAME_SIDE));
             }
         }
     }
@@ -122,7 +124,7 @@ fn with_network_owners<'a>(
     {
         let message =
             format!("{text}: all services of one side share a network stack with the other");
-        return Err(Failure::new(Cause::Config, message));
+        return Err(Failure::new(Cause::Config, message).hint(SAME_SIDE));
     }
     Ok(result)
 }

@@ -58,7 +58,7 @@ pub(crate) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Hea
     let services = service_driver(job, member).ok_or_else(|| {
         let driver = &member.instance.driver.name;
         let message = format!("{suite} is not a service: its driver is {driver}");
-        Failure::new(Cause::Config, message)
+        Failure::new(Cause::Config, message).hint("Wait for a `port` or a `command` instead.")
     })?;
     // A step may begin or end while the driver is asked.
     let was_excused = may_be_down(job, member);
@@ -99,13 +99,18 @@ fn exit_failure(job: &Job<'_>, suite: &str, health: &Health) -> Option<Failure> 
         Health::Exited(how) => (
             how,
             format!(
-                "No step has stopped it. If it may exit, give its suite `driver: {{allow_exit: true}}`. \
+                "If it may exit, give its suite `driver: {{allow_exit: true}}`. \
                  `kitchen create {cluster}` starts it again."
             ),
         ),
         _ => return None,
     };
-    Some(Failure::new(Cause::Verify, format!("the service {suite} {how}")).hint(hint))
+    let mut failure = Failure::new(Cause::Verify, format!("the service {suite} {how}"));
+    let faults = job.ledger.at(job.clock.now());
+    if !faults.is_empty() {
+        failure = failure.hint(format!("Faults at that time: {}.", faults.join("; ")));
+    }
+    Some(failure.hint(hint))
 }
 
 /// Whether the kitchen itself may have ended the service, or the one whose network it shares.

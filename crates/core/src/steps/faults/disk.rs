@@ -86,7 +86,8 @@ impl Fault for Disk {
         };
         let name = &target.machine.instance().name;
         let message = format!("{name} does not run since `{}`", silence.step);
-        Err(Failure::refusal(message))
+        Err(Failure::refusal(message)
+            .hint("Set this fault earlier, or bring the member back first with `heal`."))
     }
 
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
