@@ -8,12 +8,14 @@ use banquet_core::verdict::Verdict;
 use super::formats::ci;
 use super::lines::line::{Kind, Line, paragraph};
 use super::lines::text::{minutes, wrap_around_commands};
-use super::terminal::ending::{self, More};
-use super::terminal::summary;
+use super::terminal::failures::{self, More};
+use super::terminal::{ending, summary};
 use super::{Report, Screen};
 
 /// Columns in front of a word of the kitchen.
 const MARGIN: usize = 7;
+/// If more lines of stored files and warnings follow the output of a failed step, the failure repeats it.
+const MAX_LINES_BETWEEN: usize = 4;
 
 impl Report {
     /// The blocks that were held back, the summary, the failures, the last words.
@@ -42,7 +44,7 @@ impl Report {
         }
         self.flush();
         if !program {
-            self.print_failures();
+            self.print_failures(&verdict);
         }
         if !plain {
             let mut words =
@@ -98,23 +100,17 @@ impl Report {
     }
 
     /// What failed, to standard error.
-    fn print_failures(&mut self) {
+    fn print_failures(&mut self, verdict: &Verdict) {
         let named = std::mem::take(&mut self.printer.names);
         let more = match (&self.logs, &self.record) {
-            (Some(_), _)
-                if self.folded.is_some()
-                    && self.progress.subjects.len() == 1
-                    && !self.options.has_separate_streams =>
-            {
-                More::Above
-            }
+            (Some(_), _) if self.is_failed_output_in_sight(verdict) => More::Above,
             (Some(_), _) => More::Logs,
             (None, Some(_)) => More::Record {
                 program: &self.options.program,
             },
             (None, None) => More::Nowhere,
         };
-        for line in ending::failures(self.shown_progress(), more) {
+        for line in failures::describe(self.shown_progress(), more) {
             let parts = if self.options.has_separate_streams {
                 vec![line]
             } else {
@@ -126,6 +122,18 @@ impl Report {
             }
         }
         self.printer.names = named;
+    }
+
+    /// Whether the folded display has left the output of the failure just above the summary.
+    fn is_failed_output_in_sight(&self, verdict: &Verdict) -> bool {
+        let ([subject], [result]) = (&self.shown_progress().subjects[..], &verdict.subjects[..])
+        else {
+            return false;
+        };
+        self.folded.is_some()
+            && !self.options.has_separate_streams
+            && subject.failures.len() == 1
+            && result.files.len() + 2 * result.warnings.len() <= MAX_LINES_BETWEEN
     }
 
     /// Shows `line`, and wraps the kitchen's own words in the folded display.

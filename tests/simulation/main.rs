@@ -8,6 +8,7 @@
 mod attempts;
 mod availability;
 mod blocks;
+mod endings;
 mod expected_failures;
 mod explore;
 mod failing_warnings;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use banquet_core::explore::{Delay, Exploration};
 use banquet_core::plan::and_more;
 
-pub const TITLES: [&str; 4] = ["rule", "service", "longest", "experiment"];
+pub const TITLES: [&str; 4] = ["at worst", "rule", "faulty service", "experiment"];
 pub const LEGEND: &str =
     "These failures ended by themselves. With `--fail-on any`, each fails the run.";
 
@@ -19,11 +19,10 @@ impl Row<'_> {
     pub fn cells(&self) -> [String; 4] {
         let delay = self.longest;
         let services: Vec<&str> = delay.causes.iter().map(String::as_str).collect();
-        let bound = if delay.is_lower_bound { "over " } else { "" };
         [
+            delay.describe_symptom(),
             delay.rule.clone(),
             services.join(", "),
-            format!("{bound}{:.0}s", delay.seconds),
             format!("{}{}", delay.experiment, and_more(self.others)),
         ]
     }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use banquet_core::explore::{Exploration, Order, Trial, Upgrade};
 use banquet_sdk::releases::MOUNTED_CODE;
 
-use super::table::{list, shown_by};
+use super::table::{describe_symptoms, list, shown_by};
 
 pub const TITLES: [&str; 3] = ["question", "answer", "details"];
-pub const LEGEND: &str = "An answer in capitals is a finding. The outage is the time in which the check failed or hung.\nLong locks on large tables show only if `--prepare` stores that much data.";
+pub const LEGEND: &str = "UNSAFE in capitals fails the run. The outage is the time in which the check failed or hung.\nLong locks on large tables show only if `--prepare` stores that much data.";
 
 /// The faults of the rows after the orders, each with its question.
 const QUESTIONS: [(&str, &str); 6] = [
@@ -155,19 +155,17 @@ fn explain_gap(results: &Exploration, fault: &str) -> &'static str {
 }
 
 fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial) -> Row<'a> {
-    let rules = trial.broken.join(", ");
+    let symptoms = describe_symptoms(trial);
     let (answer, details) = match results.is_safe(trial) {
         Some(true) if trial.fault == INTERRUPTION => {
             ("safe", "as far as kills at its replies can show".into())
         }
         Some(true) => ("safe", describe_outage(trial.outage)),
-        Some(false) if shown_by(&results.findings, trial).is_some() => {
-            ("UNSAFE", format!("breaks `{rules}`"))
-        }
+        Some(false) if shown_by(&results.findings, trial).is_some() => ("UNSAFE", symptoms),
         Some(false) if shown_by(&results.accepted, trial).is_some() => {
-            ("unsafe", "accepted".into())
+            ("unsafe", format!("accepted: {symptoms}"))
         }
-        Some(false) => ("unsafe", format!("the rule `{rules}` is off")),
+        Some(false) => ("unsafe", format!("{symptoms}, but that rule is off")),
         None => (
             "unknown",
             trial

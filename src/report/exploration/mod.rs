@@ -4,6 +4,8 @@ pub(super) mod delays;
 pub(super) mod deployment;
 pub(super) mod junit;
 pub(super) mod table;
+#[cfg(test)]
+mod tests;
 pub(crate) mod text;
 
 use std::io;

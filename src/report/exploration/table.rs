@@ -8,16 +8,36 @@ use banquet_core::explore::{
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
 
-pub const LEGEND: &str = "Seconds of outage / seconds from the end of the fault to the recovery.\nok: nothing failed. -: not measured, or not tried by the search.\nA word in capitals is a broken rule. In parentheses, it fails nothing.";
+/// Explains the cells that need it. The terminal and the page each add how they mark a finding.
+pub const LEGEND: &str = "ok: the check never failed. back in 0.4s: it passed again so long after the end of the fault.\ndown for 3s: it failed so long, and passed again while the fault lasted. -: not tried.";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {
     pub corner: &'static str,
     pub faults: Vec<&'static str>,
-    pub rows: Vec<(&'a str, Vec<Option<&'a Trial>>)>,
+    pub rows: Vec<(&'a str, Vec<Option<Cell<'a>>>)>,
 }
 
-/// The tables of members and of links. A cell has the brief experiment, unless only a variation broke a rule.
+/// What the cluster did under one fault.
+pub struct Cell<'a> {
+    pub text: String,
+    pub grade: Grade,
+    /// `None` if only the confirmation of a finding has tried the fault.
+    pub trial: Option<&'a Trial>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Grade {
+    /// It fails the run.
+    Finding,
+    /// It has broken a rule or has no result, but does not fail the run.
+    Tolerated,
+    /// The check has failed only as long as it may.
+    Noticed,
+    Passed,
+}
+
+/// The tables of members and of links.
 pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
     let tables = [("member", false), ("link", true)].map(|(corner, of_links)| {
         let mut faults = list_faults(of_links);
@@ -30,12 +50,6 @@ pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
         });
         let mut trials: Vec<&Trial> = results.experiments.iter().collect();
         trials.retain(|trial| faults.contains(&&*trial.fault));
-        let cell = |target: &str, fault: &str| {
-            let own = trials.iter().copied().filter(|trial| {
-                trial.target == target && trial.fault == fault && trial.variation != "pair"
-            });
-            own.min_by_key(|trial| (trial.broken.is_empty(), trial.variation != "brief"))
-        };
         let mut targets: BTreeSet<&str> =
             trials.iter().map(|trial| trial.target.as_str()).collect();
         // A service without a fault has an empty row.
@@ -43,10 +57,8 @@ pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
             targets.extend(results.not_covered.without_fault.iter().map(String::as_str));
         }
         let row = |target| {
-            (
-                target,
-                faults.iter().map(|fault| cell(target, fault)).collect(),
-            )
+            let cells = faults.iter().map(|fault| find_cell(results, target, fault));
+            (target, cells.collect())
         };
         let rows = targets.into_iter().map(row).collect();
         Table {
@@ -58,48 +70,92 @@ pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
     tables.into_iter().filter(|table| !table.rows.is_empty())
 }
 
+/// A cell has the brief experiment, unless a variation has broken a rule.
+fn find_cell<'a>(results: &'a Exploration, target: &str, fault: &str) -> Option<Cell<'a>> {
+    let trials = results.experiments.iter().filter(|trial| {
+        trial.target == target && trial.fault == fault && trial.variation != "pair"
+    });
+    let trial = trials.min_by_key(|trial| {
+        let is_finding = grade(results, trial) == Grade::Finding;
+        let is_brief = trial.variation == "brief";
+        (!is_finding, trial.broken.is_empty(), !is_brief)
+    });
+    if let Some(trial) = trial {
+        return Some(Cell {
+            text: describe_cell(results, trial),
+            grade: grade(results, trial),
+            trial: Some(trial),
+        });
+    }
+    let name = format!("{fault} {target}");
+    let mut findings = results.findings.iter();
+    let finding = findings.find(|finding| finding.shown_by.contains_key(&name))?;
+    Some(Cell {
+        text: finding.describe_symptom(),
+        grade: Grade::Finding,
+        trial: None,
+    })
+}
+
 pub fn shown_by<'a>(findings: &'a [Finding], trial: &Trial) -> Option<&'a Finding> {
     findings
         .iter()
         .find(|it| it.shown_by.contains_key(&trial.name))
 }
 
-/// A broken rule is in capitals, or in parentheses if it fails nothing.
-pub fn describe_cell(results: &Exploration, trial: &Trial) -> String {
-    let seconds = |value: Option<f64>| value.map_or("-".into(), |it| format!("{it:.1}"));
-    match trial.broken.first() {
-        Some(rule) if shown_by(&results.findings, trial).is_some() => rule.to_uppercase(),
-        Some(rule) => format!("({rule})"),
-        None if trial.undecided.is_some() => "?".into(),
-        None if trial.points.is_some() => "ok".into(),
-        None if !trial.noticed && (trial.outage.is_some() || trial.recovery.is_none()) => {
-            "ok".into()
-        }
-        None => format!("{}/{}", seconds(trial.outage), seconds(trial.recovery)),
+pub fn grade(results: &Exploration, trial: &Trial) -> Grade {
+    if shown_by(&results.findings, trial).is_some() {
+        Grade::Finding
+    } else if !trial.broken.is_empty() || trial.undecided.is_some() {
+        Grade::Tolerated
+    } else if trial.noticed {
+        Grade::Noticed
+    } else {
+        Grade::Passed
     }
+}
+
+fn describe_cell(results: &Exploration, trial: &Trial) -> String {
+    match (shown_by(&results.findings, trial), trial.broken.first()) {
+        (Some(finding), _) if trial.broken.contains(&finding.rule) => {
+            return trial.describe_symptom(&finding.rule);
+        }
+        (_, Some(rule)) => return trial.describe_symptom(rule),
+        (Some(finding), None) => return finding.describe_symptom(),
+        (None, None) => {}
+    }
+    match (trial.outage, trial.recovery) {
+        _ if trial.undecided.is_some() => "no result".into(),
+        _ if trial.points.is_some() => "ok".into(),
+        (Some(_), _) if !trial.noticed => "ok".into(),
+        (Some(outage), _) if trial.survived == Some(true) => format!("down for {outage:.1}s"),
+        (_, Some(recovery)) => format!("back in {recovery:.1}s"),
+        (_, None) => "ok".into(),
+    }
+}
+
+/// What the cluster did in `trial`, with the names of the rules that it broke.
+pub fn describe_symptoms(trial: &Trial) -> String {
+    let describe = |rule: &String| format!("{} (rule `{rule}`)", trial.describe_symptom(rule));
+    let symptoms: Vec<String> = trial.broken.iter().map(describe).collect();
+    symptoms.join(" and ")
 }
 
 pub fn describe_trial(trial: &Trial) -> String {
     if let Some(reason) = &trial.undecided {
         return format!("no result: {reason}");
     }
-    let rules: Vec<String> = trial
-        .broken
-        .iter()
-        .map(|rule| format!("`{rule}`"))
-        .collect();
-    let rules = rules.join(" and ");
-    if let Some(seconds) = trial.delay {
-        return format!("a delay of {seconds:.0}s breaks {rules}");
-    }
     match (trial.outage, trial.recovery) {
-        _ if !trial.broken.is_empty() => format!("breaks {rules}"),
+        _ if !trial.broken.is_empty() => describe_symptoms(trial),
         _ if let Some(points) = trial.points => format!("ok at {}", count_of(points, "message")),
         (Some(_), _) if !trial.noticed => "ok".into(),
-        (Some(outage), Some(recovery)) => {
-            format!("outage {outage:.1}s, recovery {recovery:.1}s")
+        (Some(outage), _) if trial.survived == Some(true) => {
+            format!("down for {outage:.1}s, back while the fault lasted")
         }
-        (None, Some(recovery)) => format!("recovery {recovery:.1}s"),
+        (Some(outage), Some(recovery)) => {
+            format!("down for {outage:.1}s, back {recovery:.1}s after the fault")
+        }
+        (None, Some(recovery)) => format!("back {recovery:.1}s after the fault"),
         (_, None) => "ok".into(),
     }
 }
@@ -108,7 +164,8 @@ pub fn describe_map(map: &ServiceMap) -> impl Iterator<Item = String> {
     map.services.iter().map(|service| {
         let servers = Vec::from_iter(map.servers_of(&service.name).cloned());
         let facts = [
-            (!service.entrances.is_empty()).then(|| "entrance".into()),
+            (!service.entrances.is_empty() && !map.lacks_check)
+                .then(|| "used by the check (entrance)".into()),
             (service.members.len() > 1).then(|| format!("replicas {}", list(&service.members))),
             service
                 .busiest
@@ -187,8 +244,8 @@ pub fn group_findings(results: &Exploration) -> impl Iterator<Item = (&'static s
 
 pub fn describe_severity(finding: &Finding) -> &'static str {
     match finding.severity() {
-        Severity::Damage => "damage",
-        Severity::Delay => "delay",
+        Severity::Damage => "damage that does not end by itself",
+        Severity::Delay => "delay that ends by itself",
     }
 }
 

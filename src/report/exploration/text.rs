@@ -1,16 +1,26 @@
 //! An exploration on the terminal.
 
+use std::ops::Range;
+
 use banquet_core::explore::{Exploration, Finding, Severity, Update};
 use banquet_core::timeline::sequence::Diagram;
 use banquet_core::verdict::duration;
 
-use super::table::{self, Table};
+use super::table::{self, Cell, Grade, Table};
 use super::{delays, deployment};
 use crate::report::lines::text::{elapsed, safe};
 
 const HEADING: &str = "----->";
 const ALARM: &str = ">>>>>>";
 const WARNING: &str = "$$$$$$";
+/// Stands before a result that fails the run.
+const FINDING_MARK: &str = "!";
+/// A wider table of results continues below, with its other faults.
+const TABLE_WIDTH: usize = 110;
+/// With the headline, so many lines fill a screen of 40. Longer findings get a digest at their end.
+const SCREEN: usize = 39;
+/// The most log lines of a finding in that digest.
+const DIGESTED_LOGS: usize = 3;
 
 pub fn describe_update(update: &Update<'_>, program: &str) -> String {
     match update {
@@ -40,10 +50,17 @@ pub fn describe_update(update: &Update<'_>, program: &str) -> String {
 
 pub fn summarize(results: &Exploration, program: &str) -> String {
     let mut blocks = Vec::new();
-    let mut lines = Vec::from_iter(table::tables(results).flat_map(|it| draw(results, &it)));
+    let mut lines: Vec<String> = table::tables(results)
+        .flat_map(|table| draw(&table))
+        .collect();
     if !lines.is_empty() {
         lines.extend(table::LEGEND.lines().map(String::from));
-        blocks.push(block(HEADING, "Results", lines));
+        lines.push(format!("Only results with `{FINDING_MARK}` fail the run."));
+        blocks.push(block(
+            HEADING,
+            "What the cluster did under each fault",
+            lines,
+        ));
     }
     if let Some(upgrade) = &results.upgrade {
         let mut changes = deployment::describe_changes(upgrade);
@@ -85,20 +102,9 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         lines.push(delays::LEGEND.into());
         blocks.push(block(HEADING, "Delays", lines));
     }
-    for (index, (kind, finding)) in table::group_findings(results).enumerate() {
-        blocks.push(if index < results.findings.len() {
-            block(
-                ALARM,
-                &title(kind, finding),
-                describe_finding(finding, program),
-            )
-        } else {
-            block(
-                WARNING,
-                &title(kind, finding),
-                [finding.reproduce_command(program)],
-            )
-        });
+    for (kind, finding) in table::group_findings(results).skip(results.findings.len()) {
+        let command = finding.reproduce_command(program);
+        blocks.push(block(WARNING, &title(kind, finding), [command]));
     }
     blocks.extend(results.warnings.iter().map(|it| {
         block(
@@ -111,6 +117,7 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
             [it.help.clone()],
         )
     }));
+    blocks.extend(describe_failing(&results.findings, program));
     blocks.push(block(
         HEADING,
         &format!(
@@ -146,10 +153,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     if let Some(sweep) = &finding.sweep {
         lines.extend(Diagram::new(&sweep.messages, sweep.culprit).to_lines());
     }
-    // The lines of a cluster that only waits say nothing.
-    if finding.severity() == Severity::Damage {
-        lines.extend(finding.logs.iter().map(|line| format!("  {line}")));
-    }
+    lines.extend(quote_logs(finding));
     lines.extend(finding.hint.lines().map(String::from));
     let experiments: Vec<String> = finding
         .shown_by
@@ -157,6 +161,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
         .map(|name| format!("`{name}`"))
         .collect();
     lines.extend([
+        format!("Symptom:   {}", finding.describe_symptom()),
         format!("Severity:  {}", table::describe_severity(finding)),
         format!("Shown by:  {}", table::list(&experiments)),
         format!("Reproduce: {}", finding.reproduce_command(program)),
@@ -166,6 +171,33 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
         ),
     ]);
     lines
+}
+
+/// The lines of a cluster that only waits say nothing.
+fn quote_logs(finding: &Finding) -> impl Iterator<Item = String> {
+    let logs = match finding.severity() {
+        Severity::Damage => &finding.logs[..],
+        Severity::Delay => &[],
+    };
+    logs.iter().map(|line| format!("  {line}"))
+}
+
+/// The findings that fail the run. The worst is the last, so that it stays on the screen.
+fn describe_failing(findings: &[Finding], program: &str) -> Vec<String> {
+    let describe = |finding: &Finding| {
+        let details = describe_finding(finding, program);
+        block(ALARM, &title("Finding", finding), details)
+    };
+    let mut blocks: Vec<String> = findings.iter().rev().map(describe).collect();
+    let length: usize = blocks.iter().map(|text| text.lines().count()).sum();
+    if length > SCREEN {
+        let digest = findings.iter().rev().flat_map(|finding| {
+            let logs = quote_logs(finding).take(DIGESTED_LOGS);
+            std::iter::once(finding.message.clone()).chain(logs)
+        });
+        blocks.push(block(ALARM, "In short:", digest));
+    }
+    blocks
 }
 
 fn title(kind: &str, finding: &Finding) -> String {
@@ -183,19 +215,37 @@ fn block(marker: &str, title: &str, lines: impl IntoIterator<Item = String>) -> 
     Vec::from_iter(lines).join("\n")
 }
 
-/// The lines of a table, and an empty one.
-fn draw(results: &Exploration, table: &Table<'_>) -> Vec<String> {
+/// The lines of a table, with an empty one after each of its parts.
+fn draw(table: &Table<'_>) -> Vec<String> {
     let head = std::iter::once(table.corner).chain(table.faults.iter().copied());
-    let mut rows = vec![Vec::from_iter(head.map(String::from))];
+    let mut rows: Vec<Vec<String>> = vec![head.map(String::from).collect()];
     for (target, cells) in &table.rows {
-        let cells = cells
-            .iter()
-            .map(|it| it.map_or("-".into(), |it| table::describe_cell(results, it)));
+        let cells = cells.iter().map(|cell| draw_cell(cell.as_ref()));
         rows.push(std::iter::once(target.to_string()).chain(cells).collect());
     }
-    let mut lines = align(&rows);
-    lines.push(String::new());
+    let draw_part = |columns: Range<usize>| {
+        let select = |row: &Vec<String>| [&row[..1], &row[columns.clone()]].concat();
+        align(&rows.iter().map(select).collect::<Vec<_>>())
+    };
+    let count = rows[0].len();
+    let mut lines = Vec::new();
+    let mut start = 1;
+    while start < count {
+        let fits = |end: &usize| draw_part(start..*end)[0].len() <= TABLE_WIDTH;
+        let end = (start + 1..=count).rfind(fits).unwrap_or(start + 1);
+        lines.extend(draw_part(start..end));
+        lines.push(String::new());
+        start = end;
+    }
     lines
+}
+
+fn draw_cell(cell: Option<&Cell<'_>>) -> String {
+    match cell {
+        Some(cell) if cell.grade == Grade::Finding => format!("{FINDING_MARK} {}", cell.text),
+        Some(cell) => cell.text.clone(),
+        None => "-".into(),
+    }
 }
 
 fn align(rows: &[Vec<String>]) -> Vec<String> {

@@ -29,6 +29,22 @@ pub fn first_failed_test<'a>(subject: &'a Subject, failed: &Failed) -> Option<&'
     Some(&test.case)
 }
 
+/// Whether `step` is a converge with `idempotent`, or a block of those.
+pub fn checks_idempotence(subject: &Subject, step: &[usize]) -> bool {
+    let planned = &subject.planned;
+    let start = planned.partition_point(|planned| planned.step.as_slice() < step);
+    let mut parts = planned[start..]
+        .iter()
+        .take_while(|planned| planned.step.starts_with(step))
+        .filter(|planned| planned.action != "concurrent")
+        .peekable();
+    !step.is_empty()
+        && parts.peek().is_some()
+        && parts.all(|planned| {
+            planned.action == "converge" && planned.checks && !planned.expects_failure
+        })
+}
+
 /// Whether `message` has the name of a test and its reason.
 pub fn quotes_test(message: &str, name: &str, reason: Option<&str>) -> bool {
     message.contains(&format!("{name}: {}", reason.unwrap_or_default()))

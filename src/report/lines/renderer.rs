@@ -9,9 +9,9 @@ use banquet_core::verdict::progress::{Progress, Subject};
 use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, TestCase, wording};
 
 use super::check_lines::{heartbeat, test};
-use super::details::remainder;
+use super::details::{checks_idempotence, remainder};
 use super::line::{Kind, Level, Line, banner, info, whole, word};
-use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
+use super::text::{AS_EXPECTED, action_title, capital, doing, left_out, minutes, path, reused};
 
 /// Makes lines of events.
 #[derive(Debug, Default)]
@@ -271,7 +271,8 @@ impl Renderer {
             Outcome::Failed(failure) => {
                 self.failed
                     .insert(place.subject.clone(), failure.message.clone());
-                let what = format!("{} failed on instance <{who}>", capital(action));
+                let title = capital(action_title(action));
+                let what = format!("{title} failed on instance <{who}>");
                 match self.tests.remove(place) {
                     // Each of them has been reported.
                     Some((tests @ 1.., all)) if failure.cause == Cause::Verify => {
@@ -387,17 +388,19 @@ fn who(place: &Place) -> &str {
 
 fn step_title(progress: &Progress, place: &Place, title: &str, attempt: u32) -> String {
     let number = path(&place.step);
+    let subject = progress.subject(&place.subject);
     let of = match place.step.len() {
-        1 => {
-            let subject = progress.subject(&place.subject);
-            format!(" of {}", subject.map_or(0, Subject::steps))
-        }
+        1 => format!(" of {}", subject.map_or(0, Subject::steps)),
         _ => String::new(),
     };
-    match attempt {
-        0 | 1 => format!("Step {number}{of}: {title}"),
-        _ => format!("Step {number}{of}: {title} (attempt {attempt})"),
+    let mut text = format!("Step {number}{of}: {title}");
+    if subject.is_some_and(|subject| checks_idempotence(subject, &place.step)) {
+        text += " (must change nothing)";
     }
+    if attempt > 1 {
+        text += &format!(" (attempt {attempt})");
+    }
+    text
 }
 
 fn failed(level: Level, place: &Place, what: &str, failure: &Failure) -> Vec<Line> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_core::matrix::Form;
 pub use banquet_core::verdict::text::{
-    AS_EXPECTED, count_of, doing, left_out, named, path, reused,
+    AS_EXPECTED, action_title, count_of, doing, is_routine, left_out, named, path, reused,
 };
 use banquet_sdk::names::is_harmful;
 use banquet_system::escapes::{self, Piece};
@@ -30,6 +30,9 @@ pub fn elapsed(duration: Duration) -> String {
         _ => format!("{}h{:02}m", seconds / 3600, seconds % 3600 / 60),
     }
 }
+
+/// The note of a converge that has passed its check of idempotence.
+pub const UNCHANGED: &str = "changed nothing";
 
 pub const EMPTY_PART: &str =
     "This part of `--partition` is empty: it has no cluster and no instance.";

@@ -1,37 +1,24 @@
-//! The last words on a run: what failed, how its tests ended, what took longest, what to run again.
+//! The last words on a run: how its tests ended, what took longest, what to run again.
 
 use std::fmt::Write;
 
-use banquet_core::matrix::WeakPass;
+use banquet_core::plan::and_more;
 use banquet_core::run::Failure;
-use banquet_core::verdict::progress::{Failed, Progress, Subject};
+use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::text::action_title;
 use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
+use super::failures::{self, More};
 use super::summary::{COLUMNS, rows, table};
-use crate::report::lines::details::{first_failed_test, quotes_test, repeats_reason};
-use crate::report::lines::line::{Level, Line, word};
+use crate::report::lines::line::Line;
 use crate::report::lines::text::count_of;
-use crate::report::lines::text::{capital, minutes, path, safe, short};
+use crate::report::lines::text::{minutes, safe, short};
 
 /// So many of what took longest are named, if they took a second or more.
 const SLOWEST: usize = 3;
 
 /// Number of letters that are shown of the id of a run.
 pub const SHORT: usize = 8;
-
-/// Where all that was said can be read.
-#[derive(Clone, Copy, Debug)]
-pub enum More<'a> {
-    /// In the log files of this run.
-    Logs,
-    /// There too, and the output of the failed step is just above.
-    Above,
-    /// In its record alone: the log files ended early, or are those of later runs.
-    Record {
-        program: &'a str,
-    },
-    Nowhere,
-}
 
 /// The id of a run that was joined from shards. No record of it is stored.
 pub const MERGED: &str = "merged";
@@ -62,8 +49,8 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str, is_gate: boo
     };
     for lines in [
         warnings(verdict),
-        texts(failures(progress, more)),
         collected_files(verdict),
+        texts(failures::describe(progress, more)),
         last_words(verdict, program, is_gate),
     ] {
         if !lines.is_empty() {
@@ -89,14 +76,6 @@ fn texts(lines: Vec<Line>) -> Vec<String> {
 fn is_refused_by_gate(verdict: &Verdict) -> bool {
     let mut failures = verdict.subjects.iter().filter_map(|it| it.failure.as_ref());
     failures.any(Failure::is_gate_refusal)
-}
-
-fn find_failing_warning(verdict: &Verdict) -> Option<&WeakPass> {
-    let mut warnings = verdict.subjects.iter().flat_map(|subject| {
-        let is_cause = subject.failure.as_ref().is_some_and(Failure::is_weak_pass);
-        subject.warnings.iter().filter(move |_| is_cause)
-    });
-    warnings.find(|warning| warning.fails)
 }
 
 /// Each weak pass with its advice.
@@ -156,6 +135,10 @@ pub fn last_words(verdict: &Verdict, program: &str, is_gate: bool) -> Vec<String
     let mut lines = Vec::from_iter(
         counts.reduce(|tests, warnings| format!("{}; {warnings}", tests.trim_end_matches('.'))),
     );
+    if let Some(reason) = explain_other_failure(verdict) {
+        lines[0] += "; the run FAILED";
+        lines.push(format!("Reason: {reason}"));
+    }
     lines.extend(slowest(verdict));
     lines.extend(kept_machines(verdict, program));
     lines.extend(again(verdict, program, is_gate));
@@ -172,48 +155,43 @@ fn counted(verdict: &Verdict) -> Option<String> {
             let asked = verdict.subjects.iter().any(tests);
             asked.then(|| "No tests ran.".into())
         }
-        _ => Some(words(counts) + &besides(verdict)),
+        _ => Some(words(counts)),
     }
 }
 
-/// What failed without a failed test, so that the counts do not contradict the exit code.
-fn besides(verdict: &Verdict) -> String {
-    let mut failed = Vec::new();
+/// Why the run has failed if no test has, so that the counts do not contradict the exit code.
+fn explain_other_failure(verdict: &Verdict) -> Option<String> {
+    if verdict.tests.failed > 0 || verdict.tests.ran() + verdict.tests.not_run == 0 {
+        return None;
+    }
+    let mut reasons = Vec::new();
     for subject in &verdict.subjects {
-        let cases = subject
-            .cases
-            .iter()
-            .filter(|case| case.result == Ended::Failed);
-        let is_absent = is_absent_shard(verdict, subject);
-        failed.extend(cases.map(|case| {
-            if is_absent {
-                subject.name.clone()
-            } else {
-                name_failed_case(subject, case)
-            }
-        }));
+        let cases = subject.cases.iter();
+        for case in cases.filter(|case| case.result == Ended::Failed) {
+            reasons.push(explain_failed_case(verdict, subject, case));
+        }
     }
-    failed.dedup();
-    if failed.is_empty() || verdict.tests.failed > 0 {
-        String::new()
-    } else if is_refused_by_gate(verdict) {
-        "; the gate FAILED".into()
-    } else if let Some(warning) = find_failing_warning(verdict) {
-        format!("; the run FAILED on {}", warning.code)
-    } else {
-        format!("; also failed: {}", failed.join(", "))
-    }
+    reasons.dedup();
+    let first = reasons.first()?;
+    Some(format!("{first}{}", and_more(reasons.len() - 1)))
 }
 
-/// Faults and pauses share one case, whose name does not say which of them has failed.
-fn name_failed_case(subject: &verdict::Subject, case: &Case) -> String {
-    let innermost = subject
-        .parts
-        .iter()
-        .rfind(|part| part.result == Ended::Failed && case.parts.contains(&part.number));
-    match innermost {
-        Some(part) if case.name == OTHERS => format!("{} ({})", case.name, part.title),
-        _ => case.name.clone(),
+fn explain_failed_case(verdict: &Verdict, subject: &verdict::Subject, case: &Case) -> String {
+    if is_absent_shard(verdict, subject) {
+        return subject.name.clone();
+    }
+    // Faults and pauses share one case, whose name does not say which of them has failed.
+    let parts = case.parts.iter().filter_map(|number| subject.part(*number));
+    let innermost = parts.rev().find(|part| part.result == Ended::Failed);
+    let first_line = |failure: &Failure| failure.message.lines().next().unwrap_or_default().into();
+    match (&subject.failure, subject.warnings.first(), innermost) {
+        (Some(failure), Some(warning), _) if failure.is_gate_refusal() => {
+            format!("a gate fails on this warning: {}", warning.message)
+        }
+        (Some(failure), ..) if failure.is_weak_pass() => first_line(failure),
+        (.., Some(part)) => format!("`{}` failed", action_title(&part.title)),
+        (Some(failure), ..) => first_line(failure),
+        (None, ..) => format!("`{}` failed", case.name),
     }
 }
 
@@ -296,92 +274,4 @@ fn again(verdict: &Verdict, program: &str, is_gate: bool) -> Option<String> {
             ""
         }
     ))
-}
-
-/// What failed: message, hints, last output, where there is more.
-pub fn failures(progress: &Progress, more: More<'_>) -> Vec<Line> {
-    let mut lines = Vec::new();
-    for subject in &progress.subjects {
-        for failed in &subject.failures {
-            for text in failure(progress, subject, failed, more) {
-                lines.push(word(Level::Error, &failed.place, text));
-            }
-        }
-    }
-    lines
-}
-
-fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More<'_>) -> Vec<String> {
-    let mut lines = vec![title(subject, failed)];
-    let indented = |text: &str| format!("  {text}").trim_end().to_owned();
-    lines.extend(failed.failure.message.lines().map(indented));
-    let test = first_failed_test(subject, failed);
-    let reason = test.and_then(|it| it.message.as_deref());
-    if let Some((test, text)) = test.zip(reason)
-        && !quotes_test(&failed.failure.message, &test.name, reason)
-    {
-        lines.extend(format!("{}: {text}", test.name).lines().map(indented));
-    }
-    lines.extend(
-        failed
-            .failure
-            .hints
-            .iter()
-            .flat_map(|it| it.lines())
-            .map(indented),
-    );
-    let tail = progress.last_output(failed);
-    if failed.place.step.is_empty() && tail.iter().any(|line| asks_for_terminal(line)) {
-        lines.push(indented(NO_TERMINAL));
-    }
-    let mut tail = tail
-        .into_iter()
-        .filter(|line| !reason.is_some_and(|it| repeats_reason(line, it)))
-        .peekable();
-    if tail.peek().is_some() && !matches!(more, More::Above) {
-        lines.push("  Last output:".into());
-        lines.extend(tail.map(|text| format!("    {}", safe(text, false)).trim_end().to_owned()));
-    }
-    let log = failed.place.instance.as_ref().unwrap_or(&subject.name);
-    lines.extend(match more {
-        More::Logs | More::Above => Some(format!(
-            "Please see .kitchen/logs/{log}.log for more details"
-        )),
-        More::Record { program } => Some(format!(
-            "Please see `{program} report {:.SHORT$} -f html -o report.html` for more details",
-            progress.run.id
-        )),
-        More::Nowhere => None,
-    });
-    lines
-}
-
-const NO_TERMINAL: &str = "Unlike in Test Kitchen, commands on the instance have no terminal. \
-                           `transport: {name: ssh, request_pty: true}` gives them one.";
-
-/// Recognises the complaints of common programs, such as `tty`, `su`, `sudo`, `screen` and `docker`.
-fn asks_for_terminal(line: &str) -> bool {
-    const COMPLAINTS: [&str; 6] = [
-        "not a tty",
-        "not a terminal",
-        "must have a tty",
-        "run from a terminal",
-        "connected to a terminal",
-        "/dev/tty: no such device",
-    ];
-    let line = line.to_lowercase();
-    COMPLAINTS.iter().any(|it| line.contains(it))
-}
-
-fn title(subject: &Subject, failed: &Failed) -> String {
-    let step = match &failed.place.step[..] {
-        [] => String::new(),
-        step => format!(" in step {} of {}", path(step), subject.name),
-    };
-    let what = capital(&failed.what);
-    match &failed.place.instance {
-        Some(instance) => format!("{what} failed on instance <{instance}>{step}:"),
-        None if step.is_empty() => format!("{what} failed on <{}>:", subject.name),
-        None => format!("{what} failed{step}:"),
-    }
 }

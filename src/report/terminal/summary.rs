@@ -6,8 +6,10 @@ use banquet_core::run::{Cause, Outcome};
 use banquet_core::verdict::progress::{Done, Progress, Subject};
 use console::{measure_text_width, truncate_str};
 
-use crate::report::lines::text::AS_EXPECTED;
-use crate::report::lines::text::{left_out, minutes, path, safe, short};
+use crate::report::lines::details::checks_idempotence;
+use crate::report::lines::text::{
+    AS_EXPECTED, UNCHANGED, action_title, is_routine, left_out, minutes, path, safe, short,
+};
 
 /// Columns of a table that is written to no terminal.
 pub const COLUMNS: usize = 80;
@@ -206,12 +208,15 @@ fn phases(subject: &Subject, done: &[Done], platforms: &[String]) -> Vec<Row> {
     let mut rows = Vec::new();
     for action in actions {
         let members: Vec<&Done> = done.iter().filter(|it| it.what == action).collect();
+        let failed = |it: &&&Done| matches!(it.outcome, Outcome::Failed(_));
+        if is_routine(action) && !members.iter().any(|done| failed(&done)) {
+            continue;
+        }
         if let [one] = members[..] {
             rows.push(row(subject, one, platforms));
             continue;
         }
         let plain = |it: &&Done| it.outcome == Outcome::Passed && it.attempts <= 1;
-        let failed = |it: &&&Done| matches!(it.outcome, Outcome::Failed(_));
         let distinct = |done: &mut dyn Iterator<Item = &&Done>| {
             done.map(|it| &it.place.instance)
                 .collect::<BTreeSet<_>>()
@@ -220,7 +225,7 @@ fn phases(subject: &Subject, done: &[Done], platforms: &[String]) -> Vec<Row> {
         let slowest = members.iter().map(|done| done.duration).max();
         let worst = members.iter().find(failed).unwrap_or(&members[0]);
         rows.push(Row {
-            what: format!("  {action}"),
+            what: format!("  {}", action_title(action)),
             how: how(&worst.outcome),
             took: minutes(slowest.unwrap_or_default()),
             note: match (
@@ -247,9 +252,13 @@ fn row(subject: &Subject, done: &Done, platforms: &[String]) -> Row {
     let indent = "  ".repeat(done.place.step.len().max(1));
     let what = match (&done.place.step[..], &done.place.instance) {
         ([], Some(instance)) if *instance != subject.name => {
-            format!("{} {}", done.what, short(instance, platforms))
+            format!(
+                "{} {}",
+                action_title(&done.what),
+                short(instance, platforms)
+            )
         }
-        ([], _) => done.what.clone(),
+        ([], _) => action_title(&done.what).into(),
         (step, _) => format!("{} {}", path(step), done.what),
     };
     let note = match done.attempts {
@@ -261,6 +270,8 @@ fn row(subject: &Subject, done: &Done, platforms: &[String]) -> Row {
                 AS_EXPECTED.into()
             }
             Outcome::Partly(left) => left_out(left),
+            Outcome::Passed if checks_idempotence(subject, &done.place.step) => UNCHANGED.into(),
+            _ if checks_idempotence(subject, &done.place.step) => "idempotence check".into(),
             _ => String::new(),
         },
         attempts if done.outcome == Outcome::Passed => format!("{attempts} attempts: flaky"),

@@ -149,7 +149,7 @@ fn parts_are_merged_into_one_report() {
     let merged = parts[0].kitchen(&format!("report --merge . {}", parts[1].path().display()));
     merged
         .exits(10)
-        .prints("RECOVERS")
+        .prints("! does not recover")
         .prints("Not covered")
         .prints_no("in 1 experiment");
     parts[0]
@@ -236,7 +236,10 @@ fn cell_of_the_report_opens_its_timeline() {
             .contains("<img src=x>")
     );
     assert_eq!(page.eval(&visible("img, .timeline")), json!([]));
-    assert_eq!(page.eval(&visible(".faults a")), json!(["RECOVERS"]));
+    assert_eq!(
+        page.eval(&visible(".faults a")),
+        json!(["does not recover"])
+    );
     for link in [".faults a", ".trial .bar"] {
         page.eval(&format!("document.querySelector('{link}').click()"));
         assert_eq!(

@@ -75,7 +75,7 @@ fn failed_rollback_is_a_finding_unless_it_is_accepted_or_its_rule_is_off() {
     project
         .kitchen(command)
         .succeeds()
-        .prints("the rule `rolls-back` is off");
+        .prints("does not survive a rollback (rule `rolls-back`), but that rule is off");
 }
 
 #[needs("time", "sandbox")]

@@ -92,7 +92,7 @@ fn is_routine(event: &EventKind) -> bool {
 /// Replaces the project's directory, ids of runs and dates, and removes the summary's routine lines.
 pub fn normalize(text: &str, project: &Path) -> String {
     static ROUTINE: LazyLock<Regex> = LazyLock::new(|| {
-        let row = "^ +(destroy|gossip|create|late_gossip)( [a-z0-9]+)? +passed";
+        let row = "^ +(destroy|create)( [a-z0-9]+)? +passed";
         Regex::new(&format!("{row}|^ +Slowest: |Test Kitchen is finished")).unwrap()
     });
     static RUN_ID: LazyLock<Regex> =

@@ -229,8 +229,8 @@ impl<'a> Copies<'a> {
         }
     }
 
-    /// `least_time` is what one copy needs for all `count` experiments.
-    pub fn advise_on_budget(&self, count: usize, least_time: Duration) {
+    /// `least_time` is what one copy needs for all experiments.
+    pub fn advise_on_budget(&self, least_time: Duration) {
         let stack = self.shared.stack;
         let needed = least_time / self.limit() as u32;
         // The number of copies is not known yet if it follows the load.
@@ -247,7 +247,7 @@ impl<'a> Copies<'a> {
         };
         let minutes = Duration::from_secs(needed.as_secs().div_ceil(60) * 60);
         self.shared.note(format!(
-            "All {count} experiments need at least {}, so the most promising run first. Cover more with {options}.",
+            "All experiments together need at least {}, so the most promising run first. Cover more with {options}.",
             time(minutes)
         ));
     }

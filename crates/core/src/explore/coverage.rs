@@ -111,7 +111,7 @@ pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
             let doubt = finding.doubt.as_ref()?;
             let failure = Failure::new(
                 Cause::Converge,
-                format!("a rule was broken, and its confirmation could not run: {doubt}"),
+                format!("an experiment has failed, and its confirmation could not run: {doubt}"),
             );
             Some(failure.hint(&finding.message).hint(format!(
                 "Run its test yourself: {}",

@@ -92,9 +92,7 @@ impl<'a> Explorer<'a> {
 
     pub async fn run(&self, labs: &[Lab<'_>]) -> Result<(), Failure> {
         (self.shared.report)(Update::Mapped(&self.shared.results.borrow().map));
-        let schedule = self.schedule();
-        self.copies
-            .advise_on_budget(schedule.open.len(), schedule.least_time());
+        self.copies.advise_on_budget(self.schedule().least_time());
         let working = self
             .copies
             .run_workers(labs, &self.changed, |lab| self.work(lab, labs));

@@ -3,8 +3,8 @@
 //!
 //! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
 //! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms
-//! and merges their breaches, and `coverage` completes the `results`. With an old release, `upgrade` takes the place of
-//! the explorer.
+//! and merges their breaches, and `coverage` completes the `results`, for which `symptoms` has the words. With an old
+//! release, `upgrade` takes the place of the explorer.
 
 mod baseline;
 mod code;
@@ -23,6 +23,7 @@ mod scenarios;
 mod settings;
 mod shared;
 mod stack;
+mod symptoms;
 mod topology;
 mod upgrade;
 

@@ -60,6 +60,9 @@ pub enum Severity {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Finding {
     pub rule: String,
+    /// Such as "loses 19 writes". Earlier releases did not store it, so ask [`Self::describe_symptom`].
+    #[serde(default)]
+    pub(super) symptom: Option<String>,
     /// Release d0ead41d did not measure it. Ask the method of this name.
     #[serde(default)]
     pub(super) severity: Option<Severity>,
@@ -146,6 +149,9 @@ pub struct Trial {
     #[serde(default)]
     pub services: Vec<String>,
     pub broken: Vec<String>,
+    /// By rule. Earlier releases did not store them, so ask [`Self::describe_symptom`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) symptoms: BTreeMap<String, String>,
     /// The longest of its failures, if it broke rules only by delays.
     #[serde(default)]
     pub delay: Option<f64>,
@@ -226,6 +232,9 @@ pub struct NotCovered {
 pub struct ServiceMap {
     pub services: Vec<Service>,
     pub edges: Vec<Edge>,
+    /// Whether there is no check, so that the entrances are only a guess.
+    #[serde(default)]
+    pub lacks_check: bool,
 }
 
 /// One member, or replicas of each other. The first member stands for the others.

@@ -271,7 +271,10 @@ impl Topology {
                 None => groups.push(vec![member]),
             }
         }
-        let mut map = ServiceMap::default();
+        let mut map = ServiceMap {
+            lacks_check: stack.check.is_none(),
+            ..ServiceMap::default()
+        };
         for group in groups {
             let mut members = Vec::from_iter(group.iter().map(|it| it.suite.clone()));
             let name = name_group(stack, &members, &map);

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::request::{Command, DestroyPolicy};
 use super::title::title;
 use crate::config::escaped;
-use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions};
+use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions, phases};
 use crate::plan::api::describe::PlannedStep;
 use crate::plan::{Item, Plan, Task};
 
@@ -137,7 +137,10 @@ impl Printer<'_> {
                     .members()
                     .iter()
                     .all(|it| it.is_compose_service()) => {}
-            Item::Gossip(members) => self.line(2, format_args!("gossip: {}", names(members))),
+            Item::Gossip(members) => {
+                let phase = phases::action_title(phases::GOSSIP);
+                self.line(2, format_args!("{phase}: {}", names(members)));
+            }
             Item::All { action, members } => {
                 self.line(2, format_args!("{}: {}", action.form.word, names(members)));
                 if action.form.runs_tests {
@@ -146,7 +149,10 @@ impl Printer<'_> {
                     }
                 }
             }
-            Item::LateGossip => self.line(2, "late_gossip: all living members"),
+            Item::LateGossip => {
+                let phase = phases::action_title(phases::LATE_GOSSIP);
+                self.line(2, format_args!("{phase}: all living members"));
+            }
             Item::Heal if task.left.is_empty() => self.line(2, "heal: nothing is broken"),
             Item::Heal => {}
             Item::Snapshot(name) => self.line(2, format_args!("snapshot {name}")),

@@ -1,6 +1,7 @@
 //! Wording that the verdict and the reports share.
 
 use crate::matrix::Form;
+pub use crate::matrix::phases::{action_title, is_routine};
 
 /// What an action is called while it runs, as in Test Kitchen; none for those it does not have.
 pub fn doing(action: &str) -> Option<&'static str> {

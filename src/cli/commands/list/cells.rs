@@ -2,7 +2,11 @@
 
 use banquet_core::inspect::{ClusterRow, InstanceRow, Status};
 
+use crate::cli::terminal::mask;
 use crate::cli::terminal::table::{Cell, GREEN, RED, WHITE, plain};
+
+/// The most columns of an error. `--json` has all of it.
+const ERROR_WIDTH: usize = 60;
 
 pub const INSTANCE_TITLES: [&str; 8] = [
     "Instance",
@@ -84,7 +88,10 @@ fn action_cell(action: Option<&str>) -> Cell {
 
 fn error_cell(error: Option<&str>) -> Cell {
     match error.and_then(|error| error.lines().next()) {
-        Some(error) => (error.into(), RED),
+        Some(error) => {
+            let error = mask::secrets().mask(error);
+            (console::truncate_str(&error, ERROR_WIDTH, "…").into(), RED)
+        }
         None => ("<None>".into(), WHITE),
     }
 }
@@ -94,6 +101,13 @@ mod tests {
     use banquet_core::inspect::Probe;
 
     use super::*;
+
+    #[test]
+    fn long_error_is_shortened() {
+        let (text, _) = error_cell(Some(&"assert ".repeat(50)));
+        assert_eq!(text.chars().count(), ERROR_WIDTH);
+        assert!(text.starts_with("assert assert") && text.ends_with('…'));
+    }
 
     fn row(name: &str, action: Option<&str>, error: Option<&str>) -> InstanceRow {
         InstanceRow {

@@ -15,8 +15,9 @@ use super::beats::Plots;
 use super::markup::{Clock, Text, result_class, section, took};
 use super::observations::{Observations, Tracks};
 use super::{document, sequence, timeline, traffic};
-use crate::report::exploration::table::{self, Table};
+use crate::report::exploration::table::{self, Cell, Grade, Table};
 use crate::report::exploration::{delays, deployment};
+use crate::report::lines::text::capital;
 use crate::report::stored::replay::Replay;
 
 pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
@@ -45,11 +46,11 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                     @for (index, (kind, finding)) in table::group_findings(results).enumerate() {
                         (page.finding(kind, finding, index >= results.findings.len() || finding.severity() == Severity::Delay))
                     }
-                    @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
                     @match &results.upgrade {
                         Some(upgrade) => (section("table", "How to deploy", page.deployment(upgrade))),
-                        None => (section("table", "Members and faults", page.tables())),
+                        None => (section("table", "What the cluster did under each fault", page.tables())),
                     }
+                    @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
                     (section("map", "Map", page.map()))
                     @if !results.request.is_empty() {
                         (section("request", "One piece of work", sequence::draw(&results.request, None)))
@@ -121,11 +122,12 @@ impl Page<'_> {
             .filter(|it| finding.shown_by.contains_key(&it.name));
         html! {
             article.failure.minor[is_minor] {
-                h3 { (Text(&finding.message)) }
-                p.where { (kind) span.cause { (Text(&finding.rule)) ", " (table::describe_severity(finding)) } " " (Text(&finding.hint)) }
+                h3 { span.symptom { (Text(&capital(&finding.describe_symptom()))) "." } " " (Text(&finding.message)) }
+                p.where { (kind) " (rule " code { (Text(&finding.rule)) } "): " (table::describe_severity(finding)) "." }
                 @if !finding.work.is_empty() { (bullets(table::describe_work(finding))) }
                 @if let Some(sweep) = &finding.sweep { (sequence::draw(&sweep.messages, sweep.culprit)) }
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
+                @for hint in finding.hint.lines() { p.hint { (with_code(hint)) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
                 p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }
             }
@@ -143,16 +145,16 @@ impl Page<'_> {
                     thead { tr { @for title in delays::TITLES { th scope="col" { (title) } } } }
                     tbody {
                         @for row in delays::list_rows(self.results) {
-                            @let [rule, service, longest, experiment] = row.cells();
+                            @let [symptom, rule, service, experiment] = row.cells();
                             tr {
-                                td { (Text(&rule)) } td { (Text(&service)) } td { (longest) }
+                                td { (Text(&symptom)) } td { code { (Text(&rule)) } } td { (Text(&service)) }
                                 td { a href=[link(&row.longest.experiment)] { (Text(&experiment)) } }
                             }
                         }
                     }
                 }
             }
-            p.legend { (delays::LEGEND) }
+            p.note { (with_code(delays::LEGEND)) }
         }
     }
 
@@ -170,17 +172,17 @@ impl Page<'_> {
                                 th scope="row" { (Text(&row.question)) }
                                 td {
                                     @match row.trial {
-                                        Some(trial) => a class=(self.classify(trial)) href=[self.link(trial)] { (row.answer) },
+                                        Some(trial) => a class=(class_of(table::grade(self.results, trial))) href=[self.link(trial)] { (row.answer) },
                                         None => span { (row.answer) },
                                     }
                                 }
-                                td { (Text(&row.details)) }
+                                td { (with_code(&row.details)) }
                             }
                         }
                     }
                 }
             }
-            p.legend { (deployment::LEGEND) " Each answer opens its timeline." }
+            p.note { (with_code(deployment::LEGEND)) " Each answer opens its timeline." }
         }
     }
 
@@ -193,33 +195,27 @@ impl Page<'_> {
                         thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (fault) } } } }
                         tbody {
                             @for (target, cells) in rows {
-                                tr { th scope="row" { (Text(target)) } @for cell in cells { td { (self.cell(cell)) } } }
+                                tr { th scope="row" { (Text(target)) } @for cell in cells { td { (self.cell(cell.as_ref())) } } }
                             }
                         }
                     }
                 }
             }
-            p.legend { (table::LEGEND) " Each cell opens its timeline." }
+            p.note { "Only red results fail the run. Each result opens its timeline." br; (table::LEGEND) }
             @if !vital.is_empty() { p { "Single points of failure: " b { (Text(&vital.join(", "))) } } }
         }
     }
 
-    fn cell(&self, trial: Option<&Trial>) -> Markup {
-        let Some(trial) = trial else {
+    fn cell(&self, cell: Option<&Cell<'_>>) -> Markup {
+        let Some(cell) = cell else {
             return html! { span { "-" } };
         };
-        let class = self.classify(trial);
+        let class = class_of(cell.grade);
+        let Some(trial) = cell.trial else {
+            return html! { span class=(class) { (Text(&cell.text)) } };
+        };
         let title = format!("{}: {}", trial.name, table::describe_trial(trial));
-        html! { a class=(class) href=[self.link(trial)] title=(Text(&title)) { (table::describe_cell(self.results, trial)) } }
-    }
-
-    fn classify(&self, trial: &Trial) -> &'static str {
-        match trial {
-            _ if table::shown_by(&self.results.findings, trial).is_some() => "failed",
-            _ if !trial.broken.is_empty() || trial.undecided.is_some() => "allowed",
-            Trial { noticed: true, .. } => "outage-seen",
-            _ => "passed",
-        }
+        html! { a class=(class) href=[self.link(trial)] title=(Text(&title)) { (Text(&cell.text)) } }
     }
 
     fn map(&self) -> Markup {
@@ -246,7 +242,7 @@ impl Page<'_> {
         html! {
             ol {
                 @for trial in &self.results.experiments {
-                    li { a href=[self.link(trial)] { (Text(&trial.name)) } ": " (Text(&table::describe_trial(trial))) }
+                    li { a href=[self.link(trial)] { (Text(&trial.name)) } ": " (with_code(&table::describe_trial(trial))) }
                 }
             }
         }
@@ -274,9 +270,32 @@ fn to_tracks(map: &ServiceMap) -> Tracks {
     }
 }
 
+fn class_of(grade: Grade) -> &'static str {
+    match grade {
+        Grade::Finding => "failed",
+        Grade::Tolerated => "allowed",
+        Grade::Noticed => "outage-seen",
+        Grade::Passed => "passed",
+    }
+}
+
+/// Shows the parts of `text` between backticks as code.
+fn with_code(text: &str) -> Markup {
+    let is_balanced = text.matches('`').count().is_multiple_of(2);
+    html! {
+        @if is_balanced {
+            @for (index, part) in text.split('`').enumerate() {
+                @if index.is_multiple_of(2) { (Text(part)) } @else { code { (Text(part)) } }
+            }
+        } @else {
+            (Text(text))
+        }
+    }
+}
+
 fn bullets(lines: Vec<String>) -> Markup {
     html! {
-        @if lines.is_empty() { p.none { "Nothing." } } @else { ul { @for line in lines { li { (Text(&line)) } } } }
+        @if lines.is_empty() { p.none { "Nothing." } } @else { ul { @for line in lines { li { (with_code(&line)) } } } }
     }
 }
 

@@ -11,8 +11,9 @@ use jiff::Timestamp;
 
 use super::lines::{Fate, Output, decide_fate};
 use super::row::{Mark, Row, Shown};
+use crate::report::lines::details::checks_idempotence;
 use crate::report::lines::line::{Line, banner, whole};
-use crate::report::lines::text::{AS_EXPECTED, doing, path, short};
+use crate::report::lines::text::{AS_EXPECTED, UNCHANGED, doing, path, short};
 
 const NAMED_MEMBERS: usize = 8;
 /// A step that has more lines to keep shows them before its end.
@@ -70,19 +71,6 @@ fn chooses_everyone(line: &Line, subject: &Subject) -> bool {
     line.text
         .strip_prefix("chosen: ")
         .is_some_and(|names| names.split(' ').eq(&subject.suites))
-}
-
-/// Whether `step` is a converge with `idempotent`, or a block of those.
-fn checks_idempotence(subject: &Subject, step: &[usize]) -> bool {
-    let mut parts = subject
-        .planned
-        .iter()
-        .filter(|planned| planned.step.starts_with(step) && planned.action != "concurrent")
-        .peekable();
-    parts.peek().is_some()
-        && parts.all(|planned| {
-            planned.action == "converge" && planned.checks && !planned.expects_failure
-        })
 }
 
 impl Cluster {
@@ -229,7 +217,7 @@ impl Cluster {
         if is_expected && row.mark == Mark::Passed {
             row.note = AS_EXPECTED.into();
         } else if row.mark == Mark::Passed && checks_idempotence(subject, &place.step) {
-            row.note = "changed nothing".into();
+            row.note = UNCHANGED.into();
         }
         if !row.mark.is_failure() {
             self.forgive_inner_failures(&place.step, is_expected);

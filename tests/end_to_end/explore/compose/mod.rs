@@ -87,7 +87,7 @@ fn own_kitchen_file_gets_private_mounts_and_host_ports() {
     project
         .kitchen("explore")
         .exits(3)
-        .prints("web: entrance")
+        .prints("web: used by the check (entrance)")
         .prints("worker: uses web")
         .complains("the budget ended before the first one");
     assert!(!project.has("www/seeded"));
@@ -116,7 +116,7 @@ test \"$($COMPOSE exec -T heir hostname -i)\" = \"$address\"
         .script("swap", swap_addresses)
         .kitchen("explore --prepare ./swap --budget 1s")
         .exits(3)
-        .prints("app: entrance; uses db")
+        .prints("app: used by the check (entrance); uses db")
         .prints("heir: entrance\n");
 }
 

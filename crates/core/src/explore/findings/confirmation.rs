@@ -334,7 +334,7 @@ impl Confirmation<'_> {
             return String::new();
         }
         format!(
-            "Milder faults did not break this rule: {}.",
+            "It does not happen after milder faults: {}.",
             passed.join(", ")
         )
     }

@@ -16,7 +16,7 @@ pub(in crate::explore) fn refuse_commands(problem: &Problem) -> Failure {
     let summary = &problem.summary;
     let message = match problem.kind.rule() {
         Some(rule) => {
-            format!("the work of `--write` breaks the rule `{rule}` without any fault: {summary}")
+            format!("even without a fault, {summary} (rule `{rule}`)")
         }
         None => format!("`--write` and `--read` are not usable: {summary}"),
     };

@@ -70,6 +70,7 @@ impl Describer<'_> {
         let member = self.name_in_accept(experiment);
         Finding {
             rule: rule.word.into(),
+            symptom: Some(symptom.describe()),
             severity: Some(breach.severity),
             fault: fault.into(),
             reproducer: name_reproducer(rule.word, &name),

@@ -7,13 +7,26 @@ use crate::explore::experiments::script::Phase;
 use crate::explore::experiments::writer::Writer;
 use crate::explore::lab::trace::Trace;
 use crate::explore::results::{Severity, Trial};
-use crate::explore::rules;
 use crate::explore::rules::rule::{Breach, Purpose, Rule};
+use crate::explore::{rules, symptoms};
 
 #[derive(Clone)]
 pub(in crate::explore) struct Symptom {
     pub rule: &'static Rule,
     pub breach: Breach,
+}
+
+impl Symptom {
+    /// A few words, such as "does not recover".
+    pub fn describe(&self) -> String {
+        let Self { rule, breach } = self;
+        match breach.severity {
+            Severity::Damage => symptoms::describe_damage(rule.word, breach.damaged_writes),
+            Severity::Delay => {
+                symptoms::describe_delay(rule.word, breach.lasted, breach.is_lower_bound)
+            }
+        }
+    }
 }
 
 /// The worst come first.
@@ -94,6 +107,10 @@ pub(in crate::explore) fn summarize(
         broken: symptoms
             .iter()
             .map(|symptom| symptom.rule.word.into())
+            .collect(),
+        symptoms: symptoms
+            .iter()
+            .map(|symptom| (symptom.rule.word.into(), symptom.describe()))
             .collect(),
         delay: longest
             .filter(|_| !has_damage)

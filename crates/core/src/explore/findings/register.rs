@@ -89,6 +89,7 @@ impl<'a> Register<'a> {
     ) -> Result<(), Failure> {
         let describer = self.describer();
         self.settle(experiment, symptom);
+        self.update_trial(experiment, symptom);
         let settings = &self.shared.stack.settings;
         let is_allowed = !settings.fails_on(symptom.rule.word, symptom.breach.severity);
         if symptom.breach.severity == Severity::Delay {
@@ -125,6 +126,16 @@ impl<'a> Register<'a> {
             self.waiting.borrow_mut().push(suspicion);
         }
         Ok(())
+    }
+
+    /// Damage can show late, and a confirmation can show that it was a delay.
+    fn update_trial(&self, experiment: &Experiment, symptom: &Symptom) {
+        let name = experiment.name();
+        let trials = &mut self.shared.results.borrow_mut().experiments;
+        if let Some(trial) = trials.iter_mut().rfind(|trial| trial.name == name) {
+            let rule = symptom.rule.word.into();
+            trial.symptoms.insert(rule, symptom.describe());
+        }
     }
 
     fn settle(&self, experiment: &Experiment, symptom: &Symptom) {

@@ -22,6 +22,7 @@ pub(in crate::explore) static ANSWERS: Rule = Rule {
     word: "answers",
     key: "answers",
     family: "answers",
+    delay: Some("hangs for {}"),
     default_limit: Some(Duration::from_secs(15)),
     phase: Phase::Watch,
     worst: Severity::Delay,

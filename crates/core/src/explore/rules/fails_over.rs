@@ -13,6 +13,8 @@ pub(in crate::explore) static FAILS_OVER: Rule = Rule {
     word: "fails-over",
     key: "fails_over",
     family: "answers",
+    damage: Some("does not fail over"),
+    delay: Some("needs {} to fail over"),
     default_limit: Some(Duration::from_secs(10)),
     phase: Phase::Watch,
     is_about_service: true,

@@ -20,6 +20,8 @@ pub(in crate::explore) static RECOVERS: Rule = Rule {
     word: "recovers",
     key: "recovers",
     family: "recovers",
+    damage: Some("does not recover"),
+    delay: Some("needs {} to recover"),
     default_limit: Some(Duration::from_secs(30)),
     is_always_measured: true,
     add_steps,

@@ -20,6 +20,8 @@ pub(in crate::explore) static RETURNS: Rule = Rule {
     word: "returns",
     key: "returns",
     family: "recovers",
+    damage: Some("a member stays down"),
+    delay: Some("a member needs {} to start"),
     default_limit: Some(Duration::from_secs(60)),
     phase: Phase::Return,
     is_always_measured: true,

@@ -16,6 +16,10 @@ pub(in crate::explore) struct Rule {
     pub key: &'static str,
     /// The word of the rule that one bug commonly breaks in its place, or its own.
     pub family: &'static str,
+    /// What the cluster does if a breach lasts, such as "does not recover". `{}` stands for the damaged writes.
+    pub damage: Option<&'static str>,
+    /// What it does if a breach ends by itself. `{}` stands for the time.
+    pub delay: Option<&'static str>,
     /// Without one, its key takes only `true` and `false`.
     pub default_limit: Option<Duration>,
     /// The rule whose limit counts if the file sets only that.
@@ -40,6 +44,8 @@ impl Rule {
         word: "",
         key: "",
         family: "",
+        damage: None,
+        delay: None,
         default_limit: None,
         inherits_limit_of: None,
         phase: Phase::Recovery,
@@ -152,6 +158,7 @@ pub(in crate::explore) struct Breach {
     pub members: Vec<String>,
     /// The last output of the check.
     pub error: Option<String>,
+    pub damaged_writes: usize,
 }
 
 impl Breach {
@@ -164,6 +171,7 @@ impl Breach {
             is_lower_bound: false,
             members: Vec::new(),
             error: None,
+            damaged_writes: 0,
         }
     }
 }

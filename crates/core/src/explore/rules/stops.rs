@@ -15,6 +15,7 @@ pub(in crate::explore) static STOPS: Rule = Rule {
     word: "stops",
     key: "stops",
     family: "stops",
+    delay: Some("needs SIGKILL after {}"),
     phase: Phase::Fault,
     worst: Severity::Delay,
     is_about_service: true,

@@ -13,6 +13,7 @@ pub(in crate::explore) static KEEPS: Rule = Rule {
     word: "keeps",
     key: "keeps",
     family: "keeps",
+    damage: Some("loses {}"),
     default_limit: Some(REPAIR_TIME),
     phase: Phase::Audit,
     judge: |case, trace| judge(case, trace, ProblemKind::Lost),
@@ -23,6 +24,7 @@ pub(in crate::explore) static ONCE: Rule = Rule {
     word: "once",
     key: "once",
     family: "once",
+    damage: Some("does {} twice"),
     default_limit: Some(Duration::from_secs(1)),
     phase: Phase::Audit,
     judge: |case, trace| judge(case, trace, ProblemKind::Doubled),
@@ -33,6 +35,7 @@ pub(in crate::explore) static AGREES: Rule = Rule {
     word: "agrees",
     key: "agrees",
     family: "keeps",
+    damage: Some("leaves {} half done"),
     default_limit: Some(REPAIR_TIME),
     inherits_limit_of: Some(&KEEPS),
     phase: Phase::Audit,
@@ -45,5 +48,8 @@ pub(super) fn judge(case: &Case<'_>, trace: &Trace, kind: ProblemKind) -> Option
         .work_problem()
         .filter(|problem| problem.kind == kind)?;
     let event = case.describe_event(trace);
-    Some(case.unfinished(format!("After {event}, {}.", problem.summary)))
+    Some(Breach {
+        damaged_writes: problem.count,
+        ..case.unfinished(format!("After {event}, {}.", problem.summary))
+    })
 }

@@ -14,6 +14,7 @@ use crate::explore::lab::trace::{Trace, last_error};
 use crate::explore::results::{Evidence, Finding, Severity, Trial};
 use crate::explore::rules::list_crashed;
 use crate::explore::stack::Stack;
+use crate::explore::symptoms::describe_damage;
 use crate::timeline::{Observed, count_messages};
 
 /// Starting members can make the check so many times as slow.
@@ -110,6 +111,11 @@ fn name_broken_rule(stage: &Stage, trace: &Trace) -> &'static str {
     find_work_rule(trace).unwrap_or(stage.promise.word)
 }
 
+fn describe_symptom(stage: &Stage, trace: &Trace) -> String {
+    let writes = trace.work_problem().map_or(0, |problem| problem.count);
+    describe_damage(name_broken_rule(stage, trace), writes)
+}
+
 pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let doubt = find_doubt(trace);
@@ -136,7 +142,11 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
         failed.unwrap_or(0).max(hang)
     });
     let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
-    let is_broken = !has_passed && doubt.is_none();
+    let mut symptoms = BTreeMap::new();
+    if !has_passed && doubt.is_none() {
+        let rule = name_broken_rule(stage, trace).to_owned();
+        symptoms.insert(rule, describe_symptom(stage, trace));
+    }
     Trial {
         name: stage.name(),
         subject: Some(seen.subject.clone()),
@@ -144,10 +154,8 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
         fault: stage.fault.into(),
         variation: "brief".into(),
         services: Vec::new(),
-        broken: is_broken
-            .then(|| name_broken_rule(stage, trace).into())
-            .into_iter()
-            .collect(),
+        broken: symptoms.keys().cloned().collect(),
+        symptoms,
         delay: None,
         undecided: doubt.or_else(|| find_gap(stage, trace).filter(|_| has_passed)),
         outage: outage.map(seconds),
@@ -212,6 +220,7 @@ pub(super) fn describe(
     let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);
     Finding {
         rule: rule.into(),
+        symptom: Some(describe_symptom(stage, trace)),
         severity: Some(Severity::Damage),
         fault: fault.into(),
         reproducer: name_reproducer(rule, &stage.name()),

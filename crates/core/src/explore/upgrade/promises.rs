@@ -5,6 +5,8 @@ pub(in crate::explore) struct Promise {
     pub word: &'static str,
     /// Its key in `rules`.
     pub key: &'static str,
+    /// What the cluster does if it breaks the promise.
+    pub damage: &'static str,
     /// Whether by default only a cluster with replicas makes it.
     pub needs_replicas: bool,
 }
@@ -13,6 +15,7 @@ pub(in crate::explore) struct Promise {
 pub(super) static UPGRADES: Promise = Promise {
     word: "upgrades",
     key: "upgrades",
+    damage: "does not survive the upgrade",
     needs_replicas: false,
 };
 
@@ -20,6 +23,7 @@ pub(super) static UPGRADES: Promise = Promise {
 pub(super) static COEXISTS: Promise = Promise {
     word: "coexists",
     key: "coexists",
+    damage: "fails while old and new members mix",
     needs_replicas: true,
 };
 
@@ -27,6 +31,7 @@ pub(super) static COEXISTS: Promise = Promise {
 pub(super) static DRAINS: Promise = Promise {
     word: "drains",
     key: "drains",
+    damage: "loses requests when a replica restarts",
     needs_replicas: true,
 };
 
@@ -34,6 +39,7 @@ pub(super) static DRAINS: Promise = Promise {
 pub(super) static ROLLS_BACK: Promise = Promise {
     word: "rolls-back",
     key: "rolls_back",
+    damage: "does not survive a rollback",
     needs_replicas: false,
 };
 

@@ -128,7 +128,7 @@ impl<'a> Planner<'a> {
         match fault {
             _ if self.stack.check.is_none() && needs_check.contains(&fault) => "there is no check",
             promises::REDEPLOY if self.stack.settings.promises.get(DRAINS.word) == Some(&false) => {
-                "its rule is off"
+                "`rules` has `drains: false`"
             }
             promises::REDEPLOY => "no member that changes has a standby",
             _ if self.stack.settings.upgrade_command.is_some() => {

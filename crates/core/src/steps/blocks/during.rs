@@ -69,8 +69,8 @@ impl DescribeBlock for During {
 
     fn describe_order(&self) -> String {
         match self.background_count {
-            1 => "the first beside the others".into(),
-            count => format!("the first {count} beside the others"),
+            1 => "during: the first step goes on while the others run".into(),
+            count => format!("during: the first {count} steps go on while the others run"),
         }
     }
 }
@@ -221,7 +221,7 @@ mod tests {
     fn background_may_be_a_list() {
         assert_planned(
             "{during: [pause a, pause b], steps: [sleep 1s]}",
-            "the first 2 beside the others",
+            "the first 2 steps go on while the others run",
         );
     }
 }

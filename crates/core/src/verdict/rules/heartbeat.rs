@@ -113,10 +113,11 @@ fn find_misses(
     }
     if let Some(most) = to_micros(limits.max_latency).filter(|it| summary.p99 > *it) {
         let (p99, limit) = (format_time(summary.p99), format_time(most));
-        add(
-            format!("1 of 100 answers took longer than {p99} (p99), but the limit is {limit}"),
-            undisturbed.p99() > most,
+        let slow = statistics.count_slower_than(most);
+        let message = format!(
+            "{slow} of {sent} requests took longer than allowed: up to {p99} (p99), but the limit is {limit}"
         );
+        add(message, undisturbed.p99() > most);
     }
     misses
 }

@@ -119,6 +119,11 @@ impl Statistics {
         self.lost
     }
 
+    pub(crate) fn count_slower_than(&self, micros: u64) -> u64 {
+        let counts = &self.took.counts;
+        counts.count_between(micros.saturating_add(1), u64::MAX)
+    }
+
     pub(crate) fn undisturbed(&self) -> &Undisturbed {
         &self.undisturbed
     }
