@@ -8,6 +8,7 @@ pub(crate) mod cause;
 pub(crate) mod checkpoints;
 pub(crate) mod conclusion;
 mod members;
+mod polls;
 mod readiness;
 mod sampler;
 pub(crate) mod state;

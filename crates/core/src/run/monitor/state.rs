@@ -111,6 +111,11 @@ impl ClusterMonitor {
         }
     }
 
+    /// Notes that a poll of the kitchen found a port closed, so that it does not count as a refused client.
+    pub fn count_refused_poll(&self, instance: &str, port: u16) {
+        self.tracks().traffic.add_refused_poll(instance, port);
+    }
+
     /// Counts a connection that the kitchen forwards to a member. The function that it returns wraps
     /// the stream, and counts the client's messages.
     pub fn count_forwarded(

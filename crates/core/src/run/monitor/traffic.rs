@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use banquet_sdk::monitor::{Endpoint, Flow, PacketCounts, Protocol, Traffic};
 
+use super::polls::Polls;
 use crate::timeline::traffic::{FlowTotal, Gap, Link, Node, TrafficPeriod};
 
 /// The record has this many ports for each pair of nodes, and one sum for all others.
@@ -42,6 +43,19 @@ struct PortCount {
     refused_at: u64,
 }
 
+impl PortCount {
+    /// Removes refused attempts that the server has counted.
+    fn remove_refused(&mut self, amount: u64) {
+        for Count([by_server, _]) in [
+            &mut self.attempts,
+            &mut self.refused,
+            &mut self.recently_refused,
+        ] {
+            *by_server = by_server.saturating_sub(amount);
+        }
+    }
+}
+
 type Ports = BTreeMap<(Protocol, Option<u16>), PortCount>;
 
 /// The attempts that a port has refused since it last opened.
@@ -77,6 +91,8 @@ pub(super) struct TrafficTrack {
     links: BTreeMap<(Node, Node), LinkCount>,
     /// By server, and then by client.
     flows: BTreeMap<String, BTreeMap<Node, Ports>>,
+    /// By server and port.
+    polls: HashMap<String, HashMap<u16, Polls>>,
 }
 
 impl TrafficTrack {
@@ -140,6 +156,7 @@ impl TrafficTrack {
     }
 
     fn add_flows(&mut self, member: &str, traffic: &Traffic, last: &Traffic, now: u64) {
+        let mut workstation_refusals = HashMap::new();
         for (flow, counts) in traffic
             .flows
             .iter()
@@ -182,7 +199,42 @@ impl TrafficTrack {
                     .recently_refused
                     .add(flow.is_outgoing, counts.refused - before.refused);
                 count.refused_at = now;
+                if client.is_none() {
+                    *workstation_refusals.entry(flow.port).or_default() +=
+                        counts.refused - before.refused;
+                }
             }
+        }
+        self.remove_polls(member, &workstation_refusals);
+    }
+
+    /// `refusals` are those that a reading of `server` has added for the workstation, by port.
+    fn remove_polls(&mut self, server: &str, refusals: &HashMap<u16, u64>) {
+        let mut ports = self.polls.remove(server).unwrap_or_default();
+        for port in refusals.keys() {
+            ports.entry(*port).or_default();
+        }
+        for (port, polls) in &mut ports {
+            let own = polls.add_reading(refusals.get(port).copied().unwrap_or_default());
+            self.remove_refused(server, *port, own);
+        }
+        self.polls.insert(server.into(), ports);
+    }
+
+    /// Keeps a poll of the kitchen that found `port` closed out of the attempts and refusals.
+    pub fn add_refused_poll(&mut self, server: &str, port: u16) {
+        let ports = self.polls.entry(server.into()).or_default();
+        if ports.entry(port).or_default().add_poll() {
+            self.remove_refused(server, port, 1);
+        }
+    }
+
+    fn remove_refused(&mut self, server: &str, port: u16, amount: u64) {
+        if let Some(clients) = self.flows.get_mut(server)
+            && let Some(ports) = clients.get_mut(&None)
+            && let Some(count) = ports.get_mut(&(Protocol::Tcp, Some(port)))
+        {
+            count.remove_refused(amount);
         }
     }
 
@@ -464,6 +516,42 @@ mod tests {
         track.add_reading("db", attempts(8, true, [443]), 1);
         let pairs = Vec::from_iter(track.list_flows().into_iter().map(|it| (it.from, it.to)));
         assert_eq!(pairs, [(None, Some("web".into()))]);
+    }
+
+    /// Adds a reading of web, which has refused the workstation `total` times so far.
+    fn read_refusals(track: &mut TrafficTrack, total: usize) -> (u64, u64) {
+        let mut traffic = attempts(9, false, vec![80; total]);
+        for counts in traffic.flows.values_mut() {
+            counts.refused = counts.attempts;
+        }
+        track.add_reading("web", traffic, 1);
+        let flow = track.list_flows().pop();
+        flow.map_or((0, 0), |flow| (flow.attempts, flow.refused))
+    }
+
+    #[test]
+    fn own_polls_are_not_refusals_whenever_they_return() {
+        let mut track = track();
+        for _ in 0..3 {
+            track.add_refused_poll("web", 80);
+        }
+        assert_eq!(read_refusals(&mut track, 2), (0, 0));
+        assert_eq!(read_refusals(&mut track, 4), (1, 1));
+        track.add_refused_poll("web", 80);
+        assert!(track.list_refusals().is_empty());
+        assert_eq!(read_refusals(&mut track, 9), (5, 5));
+    }
+
+    #[test]
+    fn polls_that_the_member_did_not_count_hide_no_later_refusal() {
+        let mut track = track();
+        track.add_refused_poll("web", 80);
+        read_refusals(&mut track, 0);
+        read_refusals(&mut track, 0);
+        assert_eq!(read_refusals(&mut track, 2), (2, 2));
+        read_refusals(&mut track, 2);
+        track.add_refused_poll("web", 80);
+        assert_eq!(read_refusals(&mut track, 2), (2, 2));
     }
 
     fn open_connection(host: u8, is_outgoing: bool) -> Traffic {

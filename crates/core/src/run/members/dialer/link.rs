@@ -150,13 +150,32 @@ impl Link<'_> {
             .map(drop)
     }
 
+    /// Dials a port of the member for a `wait`.
+    pub(crate) async fn poll_port(&self, port: u16) -> banquet_sdk::Result<Box<dyn PortStream>> {
+        self.poll(&*self.connection, self.member, port).await
+    }
+
+    async fn poll(
+        &self,
+        connection: &dyn Connection,
+        member: &Member,
+        port: u16,
+    ) -> banquet_sdk::Result<Box<dyn PortStream>> {
+        let dialed = connection.dial(port).await;
+        if dialed.is_err() {
+            let monitor = &self.dialer.job.monitor;
+            monitor.count_refused_poll(&member.instance.name, port);
+        }
+        dialed
+    }
+
     pub(crate) async fn open_channel(
         &self,
         kind: HostKind,
         target: &Target,
     ) -> Result<Channel, Failure> {
         Ok(match kind {
-            HostKind::Own => Channel::Stream(self.connection.dial(target.port).await),
+            HostKind::Own => Channel::Stream(self.poll_port(target.port).await),
             HostKind::Outside => {
                 let host = target.host_name().trim_matches(['[', ']']);
                 Channel::Stream(Ok(Box::new(TcpStream::connect((host, target.port)).await?)))
@@ -181,7 +200,7 @@ impl Link<'_> {
         target: &Target,
     ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {
         if is_loopback(target.host_name()) {
-            return Ok(self.connection.dial(target.port).await);
+            return Ok(self.poll_port(target.port).await);
         }
         let job = self.dialer.job;
         if let Some(fault) = job.ledger.broken().iter().find(|it| it.impact().is_links()) {
@@ -192,8 +211,9 @@ impl Link<'_> {
             return Err(Failure::new(Cause::Config, message)
                 .hint("Install curl there, or wait for a `command`."));
         }
-        let connection = connect_member(job, self.find_peer(target)?, self.scope).await?;
-        Ok(connection.dial(target.port).await)
+        let peer = self.find_peer(target)?;
+        let connection = connect_member(job, peer, self.scope).await?;
+        Ok(self.poll(&*connection, peer, target.port).await)
     }
 
     fn find_peer(&self, target: &Target) -> banquet_sdk::Result<&Member> {

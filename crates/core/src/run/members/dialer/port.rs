@@ -37,12 +37,22 @@ impl Dialer<'_> {
         }
     }
 
-    /// Like a dial that is closed at once. A paused member counts as open.
+    /// Dials for the kitchen itself, and closes the stream at once.
+    pub async fn poll_port(self, member: &Member, port: u16) -> Result<(), DialError> {
+        let dialed = self.dial_port(member, port).await;
+        if matches!(dialed, Err(DialError::Closed)) {
+            let monitor = &self.job.monitor;
+            monitor.count_refused_poll(&member.instance.name, port);
+        }
+        dialed.map(drop)
+    }
+
+    /// Like a poll, but a paused member counts as open.
     pub async fn probe_port(self, member: &Member, port: u16) -> Result<(), DialError> {
         tokio::select! {
             biased;
             () = wait_until(|| self.is_paused(member) && !self.is_down(member)) => Ok(()),
-            dialed = self.dial_port(member, port) => dialed.map(drop),
+            polled = self.poll_port(member, port) => polled,
         }
     }
 

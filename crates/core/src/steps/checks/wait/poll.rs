@@ -310,8 +310,7 @@ impl Waiter<'_> {
         Ok(match &self.wanted {
             Wanted::Port(port) => self
                 .link
-                .connection()
-                .dial(*port)
+                .poll_port(*port)
                 .await
                 .err()
                 .map(|error| Seen::no(error.message))

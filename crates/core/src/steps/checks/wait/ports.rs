@@ -84,7 +84,7 @@ async fn find_open_ports(
     let dial = |port| async move {
         (
             port,
-            timeout(DIAL_LIMIT, cx.dialer().dial_port(machine.member, port)).await,
+            timeout(DIAL_LIMIT, cx.dialer().poll_port(machine.member, port)).await,
         )
     };
     let mut ports = machine.service_ports();
@@ -97,7 +97,7 @@ async fn find_open_ports(
     let mut open = BTreeSet::new();
     while let Some((port, dialed)) = dials.next().await {
         match dialed {
-            Ok(Ok(_)) => drop(open.insert(port)),
+            Ok(Ok(())) => drop(open.insert(port)),
             // The transport also fails if the service has just ended.
             Ok(Err(DialError::Broken(failure)))
                 if machine.service_health().await? == banquet_sdk::Health::Ready =>
