@@ -29,6 +29,7 @@ use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, show, streams};
 use crate::cli::{approval, completion, provenance, run};
 use crate::report::exploration::text;
+use crate::report::formats::ci::{self, Server};
 use crate::report::{Format, Replay, put};
 
 const AUTO: &str = "auto";
@@ -386,7 +387,28 @@ fn run_and_show(
     if let Some(failure) = results.error.clone() {
         CliError::from(failure).print(args.common.color);
     }
+    if streams::server() == Server::Github {
+        report_to_github(&results, &program, is_json);
+    }
     Ok(results)
+}
+
+fn report_to_github(results: &Exploration, program: &str, is_json: bool) {
+    // These commands must pass the guard of `streams`. GitHub reads them on both streams.
+    let mut out: Box<dyn Write> = if is_json {
+        Box::new(io::stderr())
+    } else {
+        Box::new(io::stdout())
+    };
+    for line in ci::exploration::annotations(results, program, mask::secrets()) {
+        let _ = writeln!(out, "{line}");
+    }
+    if let Some(file) = show::summary(Server::Github)
+        && let Err(error) = ci::exploration::append(results, program, &file, mask::secrets())
+    {
+        let file = file.display();
+        mask::note(&format!("$$$$$$ no summary is written to {file}: {error}"));
+    }
 }
 
 fn write_reports(files: &[(Format, PathBuf)], directory: &Path) -> Result<(), CliError> {

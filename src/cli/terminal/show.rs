@@ -92,7 +92,7 @@ pub fn program(directory: Option<&Path>) -> String {
 }
 
 /// The file of the job's summary.
-fn summary(server: Server) -> Option<PathBuf> {
+pub fn summary(server: Server) -> Option<PathBuf> {
     let file = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|file| !file.is_empty());
     file.filter(|_| server == Server::Github).map(PathBuf::from)
 }

@@ -200,7 +200,7 @@ fn describe_failing(findings: &[Finding], program: &str) -> Vec<String> {
     blocks
 }
 
-fn title(kind: &str, finding: &Finding) -> String {
+pub fn title(kind: &str, finding: &Finding) -> String {
     format!("{kind} ({}): {}", finding.rule, finding.message)
 }
 

@@ -9,7 +9,7 @@ use super::{Options, Server};
 use crate::report::lines::text::{capital, path, safe, safe_lines};
 
 /// GitHub shows so many errors of a step; the summary of the job has all.
-const SHOWN: usize = 10;
+pub(super) const SHOWN: usize = 10;
 
 /// Longest message, in characters: GitHub cuts off at 4096 bytes what it shows.
 const LONGEST: usize = 1000;
@@ -50,7 +50,7 @@ fn annotation(subject: &Subject, failed: &Failed, options: &Options) -> String {
     command("error", origin, &title(subject, failed), lines)
 }
 
-fn command<'a>(
+pub(super) fn command<'a>(
     name: &str,
     origin: Option<&Origin>,
     title: &str,

@@ -4,6 +4,7 @@
 //! for all else that is printed, by the command line.
 
 mod annotations;
+pub mod exploration;
 mod groups;
 mod neutral;
 mod summary;

@@ -11,26 +11,31 @@ use super::annotations::title;
 use crate::report::lines::text::{minutes, nonzero_counts, safe};
 
 use banquet_core::run::Outcome;
-use banquet_core::verdict::progress::{Failed, Progress, Subject};
+use banquet_core::verdict::progress::{Progress, Subject};
 use banquet_core::verdict::{Counts, Verdict};
 use banquet_system::Secrets;
 
 /// Bytes of a summary file. GitHub refuses one of more than a mebibyte as a whole.
 const LARGEST: u64 = 1_000_000;
 
-/// Characters of a message that are kept.
-const LONGEST: usize = 2000;
+/// Characters of the details of a failure that are kept.
+const LONGEST: usize = 6000;
 
 /// Appends the table to `file`, as far as there is room.
 pub fn append(progress: &Progress, file: &Path, secrets: &Secrets) -> io::Result<()> {
+    append_lines(file, &lines(progress, secrets))
+}
+
+/// Appends as many of `lines` as GitHub accepts.
+pub(super) fn append_lines(file: &Path, lines: &[String]) -> io::Result<()> {
     let mut file = OpenOptions::new().create(true).append(true).open(file)?;
     let room = LARGEST.saturating_sub(file.metadata()?.len());
     let room = usize::try_from(room).unwrap_or(usize::MAX);
-    file.write_all(secrets.mask(&text(progress, room)).as_bytes())
+    file.write_all(fit(lines, room).as_bytes())
 }
 
-/// The table and the failures, in at most `room` bytes, cut between lines.
-pub(super) fn text(progress: &Progress, room: usize) -> String {
+/// The table and the failures.
+pub(super) fn lines(progress: &Progress, secrets: &Secrets) -> Vec<String> {
     let failed = progress.cause().is_some();
     let took = progress.run.took.unwrap_or_default();
     let mut lines = vec![
@@ -49,27 +54,28 @@ pub(super) fn text(progress: &Progress, room: usize) -> String {
     }
     lines.push(String::new());
     for subject in &progress.subjects {
-        lines.extend(
-            subject
-                .failures
-                .iter()
-                .map(|failed| failure(subject, failed)),
-        );
-        lines.extend(subject.weak_passes.iter().map(|it| {
-            format!(
-                "- ⚠ {}<br>{}",
-                clean(&format!("{}: {it}", subject.name)),
-                clean(&it.help)
-            )
-        }));
+        for failed in &subject.failures {
+            let failure = &failed.failure;
+            let details = format!("{}\n{}", failure.message, failure.hints.join("\n"));
+            lines.push(item(&title(subject, failed), &details, secrets));
+        }
+        for warning in &subject.weak_passes {
+            let title = format!("⚠ {}: {warning}", subject.name);
+            lines.push(item(&title, &warning.help, secrets));
+        }
     }
     lines.push(String::new());
+    lines
+}
+
+/// The first of `lines` that fit into `room` bytes.
+pub(super) fn fit(lines: &[String], room: usize) -> String {
     let mut text = String::new();
     for line in lines {
         if text.len() + line.len() >= room {
             break;
         }
-        text.push_str(&line);
+        text.push_str(line);
         text.push('\n');
     }
     text
@@ -93,17 +99,12 @@ fn row(subject: &Subject, counts: Counts) -> String {
     format!("| {name} | {result} | {tests} | {} |", minutes(took))
 }
 
-fn failure(subject: &Subject, failed: &Failed) -> String {
-    let message: String = failed.failure.message.chars().take(LONGEST).collect();
-    let lines = message
-        .lines()
-        .chain(failed.failure.hints.iter().map(String::as_str));
-    let lines: Vec<String> = lines.map(clean).collect();
-    format!(
-        "- **{}**<br>{}",
-        clean(&title(subject, failed)),
-        lines.join("<br>")
-    )
+/// An item of a list. Secrets are masked first, because the masker would not know them escaped or shortened.
+pub(super) fn item(title: &str, details: &str, secrets: &Secrets) -> String {
+    let details: String = secrets.mask(details).chars().take(LONGEST).collect();
+    let lines: Vec<String> = details.lines().map(clean).collect();
+    let title = clean(&secrets.mask(title));
+    format!("- **{}**<br>{}", title.trim(), lines.join("<br>"))
 }
 
 /// The text with nothing in it that Markdown or HTML would read: every sign is written by its

@@ -329,11 +329,61 @@ fn an_annotation_is_one_line_whatever_failed() {
     );
 }
 
+fn summary_of(sample: &SampleRun, room: usize) -> String {
+    let secrets = banquet_system::Secrets::new(["made/up.password".into()]);
+    summary::fit(&summary::lines(&progress(sample), &secrets), room)
+}
+
+#[test]
+fn summary_masks_a_secret_that_escaping_would_disguise() {
+    let text = summary_of(&says("it is made/up.password"), 100_000);
+    assert!(
+        text.contains("it is") && !text.contains("password"),
+        "{text}"
+    );
+}
+
+#[test]
+fn exploration_gives_escaped_and_masked_annotations_and_a_summary() {
+    let finding = serde_json::json!({
+        "rule": "recovers", "severity": "damage", "members": ["db"], "fault": "stop",
+        "reproducer": "a.yml", "confirmed": true, "message": "web stays down.", "hint": "",
+        "logs": ["web | <b>100%</b> made/up.password\n::error::x"],
+        "accept": "", "shown_by": {}, "causes": [],
+    });
+    let finding: banquet_core::explore::Finding = serde_json::from_value(finding).unwrap();
+    let mut results = banquet_core::explore::Exploration::default();
+    results.findings.push(finding.clone());
+    results.accepted.push(finding);
+    let secrets = banquet_system::Secrets::new(["made/up.password".into()]);
+
+    let lines = super::exploration::annotations(&results, "kitchen", &secrets);
+    let [error, warning] = &lines[..] else {
+        panic!("{lines:?}");
+    };
+    assert!(error.starts_with("::error title=") && warning.starts_with("::warning title="));
+    assert!(
+        error.contains("::Finding (recovers): web stays down.%0A"),
+        "{error}"
+    );
+    assert!(error.contains("100%25</b> ******%0A::error::x"), "{error}");
+
+    let file = tempfile::NamedTempFile::new().unwrap();
+    super::exploration::append(&results, "kitchen", file.path(), &secrets).unwrap();
+    let text = std::fs::read_to_string(file.path()).unwrap();
+    assert!(text.starts_with("### kitchen explore: failed\n"), "{text}");
+    assert!(text.contains("web stays down"), "{text}");
+    assert!(
+        !text.contains("<b>") && !text.contains("password"),
+        "{text}"
+    );
+}
+
 #[test]
 fn the_summary_of_a_job_is_a_table_without_foreign_markup() {
-    let text = summary::text(&progress(&cluster()), 100_000);
+    let text = summary_of(&cluster(), 100_000);
     insta::assert_snapshot!(text);
-    let text = summary::text(&progress(&says("<script>|`*[x](y)\n| a | b |")), 100_000);
+    let text = summary_of(&says("<script>|`*[x](y)\n| a | b |"), 100_000);
     let foreign = text
         .lines()
         .filter(|line| line.contains("Converge"))
@@ -343,7 +393,7 @@ fn the_summary_of_a_job_is_a_table_without_foreign_markup() {
         !foreign.contains(['<', '|', '`', '*', '[', '(']),
         "{foreign}"
     );
-    assert!(summary::text(&progress(&cluster()), 200).len() <= 200);
+    assert!(summary_of(&cluster(), 200).len() <= 200);
 }
 
 #[test]
@@ -372,7 +422,7 @@ fn summary_of_a_job_counts_a_retried_test_once() {
         .stepped(at(), title, 2, Outcome::Passed)
         .finished(name, Outcome::Passed)
         .over();
-    let text = summary::text(&progress(&sample), 100_000);
+    let text = summary_of(&sample, 100_000);
     assert!(text.contains("| ✅ passed | 1 passed |"), "{text}");
 }
 
