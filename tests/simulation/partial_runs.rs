@@ -65,10 +65,7 @@ fn block_that_verify_runs_in_part_has_not_passed() {
         let part = parts.iter().find(|it| it["step"] == step).unwrap();
         assert_eq!(part[key], expected, "{part}");
     }
-    sim.assert_reports(
-        Format::Junit,
-        &format!("<skipped message=\"b survives: {reason}; "),
-    );
+    sim.assert_reports(Format::Junit, &format!("  b survives: {reason}\n"));
     sim.assert_reports(
         Format::Tap,
         &format!("cluster: other steps # SKIP b survives: {reason}"),
@@ -141,7 +138,7 @@ fn every_report_names_the_steps_that_verify_omits() {
         ]);
     }
     let reason = "one: left out: heartbeat, kill a; two: left out: looks";
-    sim.assert_reports(Format::Junit, &format!("message=\"{reason}\""));
+    sim.assert_reports(Format::Junit, "  two: left out: looks\n");
     sim.assert_reports(Format::Tap, &format!("other steps # SKIP {reason}"));
     assert_snapshot!(sim);
 }

@@ -99,7 +99,7 @@ fn case_keeps_its_name_if_a_step_is_inserted_or_retried() {
         "{step: wait b, command: 'true'}",
     ];
     let (before, after) = (list_cases(&steps[1..]), list_cases(&steps));
-    for name in ["exec a true", "it answers", "wait b true"] {
+    for name in ["exec a true", "it answers: true", "wait b true"] {
         assert!(before.contains(&name.into()), "{name}: {before:?}");
     }
     assert!(before.iter().all(|it| after.contains(it)), "{after:?}");

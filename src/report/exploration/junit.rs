@@ -1,9 +1,12 @@
-//! An exploration as JUnit: one case for each experiment, and one for the whole.
+//! An exploration as JUnit: one case for each experiment that ran, and one for the whole. Each finding is one
+//! `failure`, and comes first.
 
+use std::collections::HashSet;
 use std::io;
 
-use banquet_core::explore::{Exploration, Trial};
+use banquet_core::explore::{Exploration, Finding, Trial};
 use banquet_core::verdict::duration;
+use banquet_core::verdict::text::count_of;
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::table::{describe_trial, shown_by};
@@ -24,6 +27,17 @@ pub fn render(results: &Exploration) -> io::Result<String> {
             .set_time(duration(seconds));
         suite.add_test_case(case);
     };
+    let mut failed_trials = HashSet::new();
+    for (number, finding) in (1..).zip(&results.findings) {
+        let mut trials = results.experiments.iter();
+        let trial = trials.find(|trial| {
+            finding.shown_by.contains_key(&trial.name) && failed_trials.insert(&trial.name)
+        });
+        match trial {
+            Some(trial) => add(&trial.name, failure(finding), trial.seconds),
+            None => add(&format!("finding {number}"), failure(finding), 0.0),
+        }
+    }
     add(
         "exploration",
         results
@@ -33,13 +47,21 @@ pub fn render(results: &Exploration) -> io::Result<String> {
         0.0,
     );
     for trial in &results.experiments {
-        add(&trial.name, status(results, trial), trial.seconds);
+        if !failed_trials.contains(&trial.name) {
+            add(&trial.name, status(results, trial), trial.seconds);
+        }
     }
-    for (name, reason) in &results.not_covered.unsupported {
-        add(name, skipped(reason), 0.0);
-    }
-    for name in &results.not_covered.not_run {
-        add(name, skipped("the exploration ended before it"), 0.0);
+    let gaps = &results.not_covered;
+    let unsupported = gaps.unsupported.iter();
+    let mut left_out: Vec<String> = unsupported
+        .map(|(name, reason)| format!("{name}: {reason}"))
+        .collect();
+    let not_run = gaps.not_run.iter();
+    left_out.extend(not_run.map(|name| format!("{name}: the exploration ended before it")));
+    if !left_out.is_empty() {
+        let count = count_of(left_out.len(), "experiment");
+        let text = format!("{count} did not run\n{}", left_out.join("\n"));
+        add("other experiments", skipped(&text), 0.0);
     }
     let mut report = Report::new("kitchen");
     report
@@ -51,14 +73,19 @@ pub fn render(results: &Exploration) -> io::Result<String> {
     ))
 }
 
+fn failure(finding: &Finding) -> TestCaseStatus {
+    let details = describe_finding(finding, "kitchen").join("\n");
+    let text = clean(&format!("{}\n{details}", finding.message));
+    with(NonSuccessKind::Failure, &text, &finding.rule)
+}
+
+/// For an experiment that does not stand for a finding.
 fn status(results: &Exploration, trial: &Trial) -> TestCaseStatus {
     if let Some(finding) = shown_by(&results.findings, trial) {
-        let text = format!(
-            "{}\n{}",
-            finding.message,
-            describe_finding(finding, "kitchen").join("\n")
-        );
-        with(NonSuccessKind::Failure, &text, &finding.rule)
+        skipped(&format!(
+            "another experiment has its finding: {}",
+            finding.message
+        ))
     } else if let Some(finding) = shown_by(&results.accepted, trial) {
         skipped(&format!("accepted: {}", finding.message))
     } else if trial.undecided.is_some() {
@@ -68,5 +95,42 @@ fn status(results: &Exploration, trial: &Trial) -> TestCaseStatus {
         TestCaseStatus::success()
     } else {
         skipped(&format!("unconfirmed: {}", describe_trial(trial)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn each_finding_is_one_failure_and_the_rest_of_the_plan_is_one_case() {
+        let finding = |rule: &str| {
+            from_value(json!({
+                "rule": rule, "severity": "damage", "members": ["db"], "fault": "stop",
+                "reproducer": "a.yml", "confirmed": true, "message": "web stays down.", "hint": "",
+                "logs": [], "accept": "", "shown_by": {"stop db": "stop", "kill db": "kill"}, "causes": [],
+            }))
+        };
+        let mut results = Exploration::default();
+        for name in ["stop db", "kill db"] {
+            let trial = from_value(json!({
+                "name": name, "target": "db", "fault": "stop", "variation": "brief", "broken": ["recovers"],
+                "noticed": true, "restarted": false, "seconds": 1.0,
+            }));
+            results.experiments.push(trial.unwrap());
+        }
+        results.not_covered.not_run = vec!["pause db".into(); 200];
+        for (rule, counts) in [
+            ("recovers", "tests=\"4\" failures=\"1\""),
+            ("answers", "tests=\"4\" failures=\"2\""),
+            ("returns", "tests=\"5\" failures=\"3\""),
+        ] {
+            results.findings.push(finding(rule).unwrap());
+            let junit = render(&results).unwrap();
+            assert!(junit.contains(counts), "{junit}");
+            assert!(junit.contains("200 experiments did not run"), "{junit}");
+        }
     }
 }

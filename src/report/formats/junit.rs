@@ -1,13 +1,16 @@
-//! JUnit: one suite a cluster or instance, one case as [`Case`] has it. The form is that of Maven
-//! Surefire, which Jenkins, GitLab and GitHub's actions read; what passed only when it was tried
-//! again has `flakyFailure` in it. Written by `quick-junit`.
+//! JUnit: one suite for each cluster or instance, and one case for each test that the terminal counts. A failed
+//! test is a `failure`, and whatever else went wrong is an `error`. The other steps are in the output of their suite.
+//!
+//! The form is that of Maven Surefire, which Jenkins, GitLab and GitHub's actions read. A test that passed only
+//! when it was tried again has a `flakyFailure`.
 
+use std::collections::HashSet;
 use std::io;
 use std::path::Path;
 
 use banquet_core::matrix::WeakPass;
 use banquet_core::run::{Cause, Failure};
-use banquet_core::verdict::{Case, Ended, Part, Subject, Test, UNTESTED, Verdict};
+use banquet_core::verdict::{Case, Ended, Kind, Part, Subject, Test, UNTESTED, Verdict};
 use quick_junit::{
     NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestRerun, TestSuite,
 };
@@ -26,8 +29,27 @@ const FAILED: usize = 32 << 10;
 pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Result<String> {
     let mut report = Report::new("kitchen");
     report.set_time(banquet_core::verdict::duration(verdict.seconds));
-    for (index, subject) in verdict.subjects.iter().enumerate() {
-        report.add_test_suite(suite(verdict, subject, index, outputs, link_base));
+    let mut selections: Vec<_> = verdict.subjects.iter().map(select_cases).collect();
+    // Jenkins fails a build whose report has no case, so a run without tests lists its steps.
+    if !selections.iter().flatten().any(|is_case| *is_case) {
+        for selection in &mut selections {
+            selection.fill(true);
+        }
+    }
+    for (index, (subject, selection)) in verdict.subjects.iter().zip(&selections).enumerate() {
+        let mut suite = empty_suite(verdict, subject);
+        let mut text = add_cases(&mut suite, subject, selection, index, outputs);
+        for file in &subject.files {
+            // The form of Jenkins's plugin JUnit Attachments.
+            text += &format!(
+                "[[ATTACHMENT|{}]]\n",
+                clean(&relative_path(file, link_base))
+            );
+        }
+        if !text.is_empty() {
+            suite.set_system_out(text);
+        }
+        report.add_test_suite(suite);
     }
     // A record can end between two subjects, where no case is unfinished.
     if verdict.result == Ended::Unfinished && report.failures + report.errors == 0 {
@@ -58,13 +80,25 @@ pub(crate) fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
     text.replacen(&refused, "", 1)
 }
 
-fn suite(
-    verdict: &Verdict,
-    subject: &Subject,
-    index: usize,
-    outputs: &Outputs,
-    link_base: &Path,
-) -> TestSuite {
+/// For each case of `subject`, whether it is a test that ran, or a failure that no test stands for.
+fn select_cases(subject: &Subject) -> Vec<bool> {
+    let tests = subject.cases.iter().filter(|case| is_failed_test(case));
+    let explained: HashSet<_> = tests.flat_map(|case| &case.parts).collect();
+    let is_selected = |case: &Case| match case.kind {
+        Kind::Test => case.result != Ended::NotRun,
+        Kind::Verify if case.parts.iter().any(|part| explained.contains(part)) => {
+            matches!(case.result, Ended::Unfinished | Ended::Stopped)
+        }
+        Kind::Verify | Kind::Phase => case.result >= Ended::Unfinished,
+    };
+    subject.cases.iter().map(is_selected).collect()
+}
+
+fn is_failed_test(case: &Case) -> bool {
+    case.kind == Kind::Test && case.result == Ended::Failed
+}
+
+fn empty_suite(verdict: &Verdict, subject: &Subject) -> TestSuite {
     let mut suite = TestSuite::new(clean(&subject.name));
     suite.set_time(banquet_core::verdict::duration(subject.seconds));
     let started = subject.started.strftime("%Y-%m-%dT%H:%M:%S").to_string();
@@ -85,33 +119,88 @@ fn suite(
             .map(|it| clean(&format!("{it}\n  {}", it.help)) + "\n");
         suite.set_system_err(lines.collect::<String>());
     }
-    let cases = subject.cases.iter().map(|case| {
-        let mut written = test_case(subject, case);
-        let output = output(subject, case, index, outputs);
-        if !output.is_empty() {
-            written.set_system_out(output);
-        }
-        written
-    });
-    suite.add_test_cases(cases.collect::<Vec<_>>());
-    if !subject.files.is_empty() {
-        // The form of Jenkins's plugin JUnit Attachments.
-        suite.set_system_out(String::from_iter(subject.files.iter().map(|it| {
-            format!("[[ATTACHMENT|{}]]\n", clean(&relative_path(it, link_base)))
-        })));
-    }
     suite
 }
 
-/// What was printed in the parts of a case; a test has the output of its step's case.
-fn output(subject: &Subject, case: &Case, index: usize, outputs: &Outputs) -> String {
-    if case.test.is_some() {
-        return String::new();
+/// Adds the cases in `selection`, and returns the others as text.
+fn add_cases(
+    suite: &mut TestSuite,
+    subject: &Subject,
+    selection: &[bool],
+    index: usize,
+    outputs: &Outputs,
+) -> String {
+    let mut others = String::new();
+    // The failure and the output of a step go to the first of its tests that has failed.
+    let mut failed_step = None;
+    for (case, is_selected) in subject.cases.iter().zip(selection) {
+        let mut printed = match case.test {
+            Some(_) => String::new(),
+            None => output(subject, case, index, outputs),
+        };
+        if !is_selected {
+            others += &describe_step(subject, case);
+            others += &printed;
+            failed_step = (case.kind == Kind::Verify).then_some(case);
+            continue;
+        }
+        let mut written = test_case(subject, case);
+        if is_failed_test(case)
+            && let Some(step) = failed_step.take_if(|step| step.parts == case.parts)
+        {
+            printed = output(subject, step, index, outputs);
+            add_hints(&mut written.status, subject, step);
+        }
+        if !printed.is_empty() {
+            written.set_system_out(printed);
+        }
+        suite.add_test_case(written);
     }
+    others
+}
+
+fn add_hints(status: &mut TestCaseStatus, subject: &Subject, step: &Case) {
+    let failures = parts_of(subject, step).filter_map(|part| part.failure.as_ref());
+    if let TestCaseStatus::NonSuccess {
+        description: Some(description),
+        ..
+    } = status
+    {
+        let mut text = description.to_string();
+        for hint in failures.flat_map(|failure| &failure.hints) {
+            text += &format!("\n{}", clean(hint));
+        }
+        status.set_description(text);
+    }
+}
+
+/// `converge db: passed in 1.500s`, with the reasons of its result below it.
+fn describe_step(subject: &Subject, case: &Case) -> String {
+    let mut text = format!("{}: {}", clean(&case.name), case.result.word());
+    if case.result != Ended::NotRun {
+        text += &format!(" in {:.3}s", case.seconds);
+    }
+    text += if case.flaky { ", flaky\n" } else { "\n" };
+    for part in parts_of(subject, case) {
+        let failures = part.retried.iter().chain(&part.failure);
+        let reasons = failures.map(|failure| &failure.message).chain(&part.reason);
+        for reason in reasons {
+            text += &format!("  {}: {}\n", who(part), clean(first(reason, "")));
+        }
+    }
+    text
+}
+
+fn parts_of<'a>(subject: &'a Subject, case: &'a Case) -> impl Iterator<Item = &'a Part> {
+    case.parts.iter().filter_map(|number| subject.part(*number))
+}
+
+/// What was printed in the parts of a case.
+fn output(subject: &Subject, case: &Case, index: usize, outputs: &Outputs) -> String {
     let passed = matches!(case.result, Ended::Passed | Ended::Partly | Ended::Skipped);
     let bytes = if passed { PASSED } else { FAILED } / case.parts.len().max(1);
     let mut text = String::new();
-    for part in case.parts.iter().filter_map(|number| subject.part(*number)) {
+    for part in parts_of(subject, case) {
         let Some(output) = outputs.of(index, part.number) else {
             continue;
         };
@@ -135,18 +224,21 @@ fn who(part: &Part) -> String {
 }
 
 fn test_case(subject: &Subject, case: &Case) -> TestCase {
-    let parts: Vec<&Part> = case
-        .parts
-        .iter()
-        .filter_map(|it| subject.part(*it))
-        .collect();
+    let parts: Vec<&Part> = parts_of(subject, case).collect();
     let test = case.test.and_then(|index| subject.tests.get(index));
-    let status = match (test, &parts[..]) {
+    let mut status = match (test, &parts[..]) {
         (Some(test), _) => of_test(test),
         (None, []) => of_subject(subject, case),
         (None, [part]) if part.result == case.result => of_part(part),
         (None, parts) => of_parts(case, parts),
     };
+    if let TestCaseStatus::NonSuccess { kind, .. } = &mut status {
+        *kind = if is_failed_test(case) {
+            NonSuccessKind::Failure
+        } else {
+            NonSuccessKind::Error
+        };
+    }
     let mut written = TestCase::new(clean(&case.name), status);
     let passed = parts.iter().filter(|it| it.result == Ended::Passed);
     if let Some(reused) = passed.filter_map(|it| it.reason.as_deref()).next() {

@@ -56,7 +56,7 @@ impl Outputs {
 }
 
 impl Output {
-    fn add(&mut self, text: &str) {
+    pub fn add(&mut self, text: &str) {
         self.bytes += text.len();
         self.texts.push_back(text.to_owned());
         while let Some(first) = self.texts.front()

@@ -1,10 +1,11 @@
 //! A run that is read again from its record.
 
+use std::collections::HashMap;
 use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use banquet_core::event::EventKind;
-use banquet_core::record::{self, Ending, Provenance};
+use banquet_core::record::{self, Ending, MaskedCopy, Provenance};
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 
@@ -28,6 +29,24 @@ pub struct Replay {
     /// On a server, what precedes the name of a collected file in its URL.
     pub(crate) file_url: Option<String>,
     pub(crate) tested: Option<Provenance>,
+    /// The collected files, by their paths in the verdict.
+    pub(crate) files: HashMap<String, StoredFile>,
+}
+
+/// A collected file or directory in the directory of its run.
+#[derive(Debug)]
+pub struct StoredFile {
+    pub run: PathBuf,
+    /// `INSTANCE/var/log/daemon.log`
+    pub name: String,
+}
+
+impl StoredFile {
+    pub fn path(&self) -> PathBuf {
+        let mut path = self.run.join("files");
+        path.extend(self.name.split('/'));
+        path
+    }
 }
 
 impl Replay {
@@ -43,6 +62,7 @@ impl Replay {
             link_base: PathBuf::new(),
             file_url: None,
             tested: None,
+            files: HashMap::new(),
         }
     }
 
@@ -71,14 +91,35 @@ impl Replay {
         if let Some(damage) = concealing_damage(&verdict, &ending, has_ended_as_failed) {
             return Err(io::Error::new(io::ErrorKind::InvalidData, damage));
         }
-        Ok(Self {
+        let mut replay = Self {
             path: Some(path.into()),
             outputs,
             ending,
             link_base: std::env::current_dir().unwrap_or_default(),
             tested: Provenance::read(path),
             ..Self::without_record(verdict, progress, "kitchen")
-        })
+        };
+        replay.locate_files(&replay.verdict.run.clone(), path);
+        Ok(replay)
+    }
+
+    /// Points the files of the run `id` to those beside its `record`, which may come from another machine.
+    pub(crate) fn locate_files(&mut self, id: &str, record: &Path) {
+        let Ok(run) = banquet_system::os::real_path(&record.with_file_name(".")) else {
+            return;
+        };
+        let subjects = self.verdict.subjects.iter_mut();
+        for path in subjects.flat_map(|subject| &mut subject.files) {
+            let Some(name) = MaskedCopy::name(path, id) else {
+                continue;
+            };
+            let run = run.clone();
+            let file = StoredFile { run, name };
+            if file.path().exists() {
+                *path = file.path().display().to_string();
+            }
+            self.files.insert(path.clone(), file);
+        }
     }
 
     /// `gate, commit 1a2b3c4, build 17`: what is known of the test besides its command.

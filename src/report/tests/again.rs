@@ -149,7 +149,7 @@ fn a_test_that_passes_when_tried_again_is_flaky_in_every_form() {
     let (_dir, replay) = again(&sample);
     assert_eq!(replay.verdict.subjects[0].tests.len(), 1);
     let junit = replay.text(Format::Junit).expect("text");
-    assert_eq!(junit.matches("<flakyFailure").count(), 2, "{junit}");
+    assert_eq!(junit.matches("<flakyFailure").count(), 1, "{junit}");
     for (format, word) in [
         (Format::Terminal, "2 attempts: flaky"),
         (Format::Tap, "flaky: true"),
@@ -218,7 +218,7 @@ fn the_page_shows_faults_and_the_outages_that_follow_them() {
     let (_dir, replay) = again(&faults());
     let page = replay.text(Format::Html).expect("text");
     for part in [
-        "<i class=\"fault\" style=\"left:6.061%;width:3.030%\" title=\"kill web1 at +4.000 s\">",
+        "<i class=\"fault\" style=\"left:4.615%;width:3.077%\" title=\"kill web1 at +4.000 s\">",
         "<b>heartbeat http://web1</b><small>60 sent, <span class=\"loss\">9 lost</span>, median 1.53ms, p99 1.55ms",
         "down for 900 ms from +5.100 s, 9 lost, after `kill web1`: connection refused",
         "Latency of heartbeat http://web1, up to 2 ms",
@@ -291,8 +291,8 @@ fn a_member_that_was_made_anew_is_flaky_in_every_form() {
         (Format::Tap, "flaky: true", 1),
         (Format::Html, ">flaky</td>", 2),
         (Format::Json, "\"flaky\": true,\n          \"retried\"", 2),
-        (Format::Junit, "of web1: it did not come up\" type=", 1),
-        (Format::Junit, "<flakyError message=\"create", 2),
+        (Format::Junit, "s, flaky\n", 1),
+        (Format::Junit, "web1: it did not come up\n", 2),
     ] {
         let text = replay.text(format).expect("text");
         assert_eq!(text.matches(word).count(), times, "{format:?}: {text}");

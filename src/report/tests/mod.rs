@@ -1,7 +1,9 @@
 //! What is written of synthetic runs.
 
 mod again;
+mod counts;
 mod ending;
+mod first_screen;
 mod identity;
 mod observations;
 mod view;
@@ -228,7 +230,7 @@ fn a_disk_that_fills_ends_the_record_and_not_the_run() {
         "{err}"
     );
     let junit = std::fs::read_to_string(junit).expect("a report without output");
-    assert!(junit.contains("name=\"verify web2\""), "{junit}");
+    assert!(junit.contains("name=\"verify web2: answers\""), "{junit}");
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn a_record_that_finds_no_room_changes_no_verdict() {
     let junit = project.read("junit.xml");
     is_junit(&junit);
     assert!(
-        junit.contains("name=\"converge b\"") && junit.contains("errors=\"0\""),
+        junit.contains("converge b: passed") && junit.contains("errors=\"0\""),
         "{junit}"
     );
     assert_unfinished(&project);

@@ -120,6 +120,18 @@ fn shards_make_one_report_and_a_missing_one_fails_it() {
 }
 
 #[test]
+fn merge_of_anything_but_records_says_what_it_needs() {
+    let project = shard(&["test --partition 1/1 --junit out/junit.xml --html out/report.html"]);
+    project.write("out/empty", "");
+    for path in ["out/junit.xml", "out/report.html", "out/empty", "out"] {
+        project
+            .kitchen(&format!("report --merge {path}"))
+            .exits(if path == "out" { 20 } else { 2 })
+            .complains(".kitchen/runs");
+    }
+}
+
+#[test]
 fn a_shard_that_was_killed_fails_the_report() {
     let (first, second) = (
         shard(&["test --partition 1/2"]),

@@ -51,7 +51,7 @@ fn the_page_shows_the_failure_filters_the_log_and_obeys_keys() {
     let mut page = Chromium::open(&path, true);
     let failures = page.eval("document.getElementById('failures').innerText");
     for text in [
-        "Verify",
+        "verify web",
         "web-x",
         "step 3 of app-x",
         "<b>answers</b>",

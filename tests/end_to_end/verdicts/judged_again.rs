@@ -90,7 +90,7 @@ fn pass_is_judged_as_a_gate_without_its_file_and_stays_unchanged() {
     project
         .kitchen("report --judge --gate -f junit")
         .exits(10)
-        .prints("<failure");
+        .prints("failures=\"0\" errors=\"1\"");
     assert_eq!(read_all(), before);
 }
 

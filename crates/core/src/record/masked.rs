@@ -1,4 +1,4 @@
-//! Copies of collected files as masked text, for the server.
+//! Copies of collected files as masked text, for the server and the HTML report.
 //!
 //! A copy is named by the hash of its path. So no path of a request, and no link from a member, reaches
 //! the file system.
@@ -51,6 +51,11 @@ impl MaskedCopy {
             }
         }
         Ok(None)
+    }
+
+    /// Whether it has the text of its file, and not a note in its place.
+    pub fn is_text(&self) -> bool {
+        self.text != NOT_TEXT
     }
 
     /// Copies the file or directory `path`, which is below `files` in the directory of a run.

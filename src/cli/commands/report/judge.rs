@@ -92,6 +92,7 @@ pub(super) fn judge(
     let copy = directory.path().join(EVENTS);
     write_judged(&entry.events(), &results, &copy).map_err(failed)?;
     let mut replay = Replay::read(&copy).map_err(failed)?;
+    replay.locate_files(&stored.verdict.run, &entry.events());
     // The old failure has kept the others from running, so their results are missing.
     let mut subjects = replay.verdict.subjects.iter();
     if replay.verdict.result == Ended::Passed

@@ -14,7 +14,7 @@ use crate::cli::exit::Exit;
 use crate::cli::terminal::show::program;
 use crate::cli::terminal::{mask, streams};
 use crate::cli::{completion, provenance, records, trace};
-use crate::report::stored::merge::Merge;
+use crate::report::stored::merge::{Merge, is_other_file};
 use crate::report::{Format, Level, Replay, put, safe};
 
 #[derive(Args, Clone, Debug)]
@@ -96,6 +96,14 @@ fn read(entry: &Entry) -> Result<Replay, CliError> {
 }
 
 fn merge(report: &Report) -> Result<Exit, CliError> {
+    if let Some(path) = report.merge.iter().find(|path| is_other_file(path)) {
+        let hints = [
+            "`--merge` needs the directory `.kitchen/runs` of each shard, and cannot join finished reports.",
+            "Let each job upload that directory, and name the copies. `--format junit` then gives one JUnit report.",
+        ];
+        let message = format!("{} is not the record of a run", path.display());
+        return Err(CliError::usage(message, hints));
+    }
     let build = provenance::current_build();
     let merge =
         Merge::read(&report.merge, &build, !report.allow_different_files).map_err(|message| {
@@ -110,8 +118,7 @@ fn merge(report: &Report) -> Result<Exit, CliError> {
     let directory = tempfile::tempdir().map_err(failed)?;
     let path = directory.path().join(EVENTS);
     merge.write(&path).map_err(failed)?;
-    let mut replay = Replay::read(&path).map_err(failed)?;
-    replay.tested = merge.provenance();
+    let replay = merge.replay(&path).map_err(failed)?;
     let cause = replay.verdict.cause;
     for (name, reason) in &merge.missing {
         mask::note(&safe(

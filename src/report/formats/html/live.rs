@@ -10,10 +10,11 @@ use banquet_core::verdict::progress::Progress;
 use maud::{Markup, html};
 
 use super::beats::Plots;
+use super::failures::Failures;
 use super::log::Gathered;
 use super::markup::{Clock, section};
 use super::observations::Observations;
-use super::{failures, steps, timeline, traffic, warnings};
+use super::{files, steps, timeline, traffic, warnings};
 use crate::report::stored::replay::Replay;
 
 /// The seconds on the timeline of a run that has just begun.
@@ -82,7 +83,7 @@ impl LiveRun {
         Ok(())
     }
 
-    /// The failures, the warnings, the timeline, the traffic and the steps. `is_running` leaves room on the timeline.
+    /// The failures, the warnings, the files, the timeline, the traffic and the steps. `is_running` leaves room on the timeline.
     pub fn sections(&mut self, is_running: bool, file_url: &str) -> io::Result<Markup> {
         self.fit_horizon(is_running)?;
         self.replay.file_url = Some(file_url.into());
@@ -91,14 +92,15 @@ impl LiveRun {
         let (verdict, log) = (&replay.verdict, gathered.log());
         let mut clock = Clock::new(verdict.started, self.horizon);
         clock.is_running = is_running;
-        let has_failures = replay.progress.cause().is_some();
+        let failures = Failures::new(replay);
         Ok(html! {
-            @if has_failures { (section("failures", "Failures", failures::render(replay, &log, clock))) }
-            @if verdict.warning_count() > 0 { (section("warnings", "Warnings", warnings(verdict))) }
-            (section("timeline", "Timeline", timeline::render(verdict, &self.plots, &self.observations, clock)))
+            (failures.render(&log, clock).unwrap_or_default())
+            (warnings(verdict).unwrap_or_default())
+            (files::render(replay, &gathered).unwrap_or_default())
+            (section("timeline", "Timeline", timeline::render(verdict, &self.plots, &self.observations, |_| clock)))
             (traffic::render(verdict, &self.observations, clock).unwrap_or_default())
             div #step-table class=[is_running.then_some("in-progress")] {
-                (section("steps", "Steps", steps::render(replay, &log, clock)))
+                (section("steps", "Steps", steps::render(verdict, &failures, &log, clock)))
             }
         })
     }

@@ -1,7 +1,7 @@
 //! The log: all lines of all members by time. Without scripts it is text in pieces, each of which
 //! can be linked to; the script makes a filtered list of the same text.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
@@ -12,6 +12,7 @@ use super::markup::{Clock, Text};
 use crate::report::lines::line::Level;
 use crate::report::lines::renderer::Renderer;
 use crate::report::lines::text::safe;
+use crate::report::stored::outputs::Output;
 
 /// Lines of a piece.
 const PIECE: usize = 1000;
@@ -34,6 +35,8 @@ pub struct Gathered {
     bytes_first: usize,
     bytes_last: usize,
     left_out: usize,
+    /// The end of what each member has logged by itself, by subject and member.
+    pub members: BTreeMap<String, BTreeMap<String, Output>>,
 }
 
 /// Lines that were said at once.
@@ -75,6 +78,12 @@ impl Gathered {
                 Stream::Note | Stream::Debug => "note",
             };
             let who = place.instance.as_ref().unwrap_or(&place.subject);
+            let is_members_own = renderer.is_background_output(event)
+                || (place.step.is_empty() && progress.part(place).is_none());
+            if is_members_own && matches!(stream, Stream::Out | Stream::Err) {
+                let members = self.members.entry(place.subject.clone()).or_default();
+                members.entry(who.clone()).or_default().add(text);
+            }
             return self.add(at, who, level, text);
         }
         for line in renderer.lines(progress, event) {
@@ -168,10 +177,10 @@ impl Render for Log<'_> {
         html! {
             @if self.left_out > 0 {
                 p.remark {
-                    (self.left_out) " lines in the middle are left out here; .kitchen/logs has them."
+                    (self.left_out) " lines in the middle are left out here. The record in .kitchen/runs has them."
                 }
             }
-            @if self.lines.is_empty() { p.none { "Nothing was said." } }
+            @if self.lines.is_empty() { p.none { "The log is empty." } }
             div id="plain" {
                 @for (index, piece) in self.lines.chunks(PIECE).enumerate() {
                     pre id={ "l" (index) } { @for line in piece { (line) } }

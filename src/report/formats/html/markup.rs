@@ -1,16 +1,18 @@
 //! How times, texts and results are written on the page.
 
-use banquet_core::verdict::{Ended, Verdict, duration};
+use banquet_core::verdict::{Ended, Part, Subject, Verdict, duration};
 use jiff::Timestamp;
 use maud::{Markup, Render, html};
 
-use crate::report::lines::text::{NOT_IN_MARKUP, elapsed, minutes, safe};
+use crate::report::lines::text::{NOT_IN_MARKUP, action_title, count_of, elapsed, minutes, safe};
 
 /// The clock of the page: it begins with the run.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Clock {
     start: Timestamp,
-    /// Length of the run, more than none.
+    /// Where the axis of a timeline begins, in seconds since the start.
+    pub(super) from: f64,
+    /// The length of that axis, more than none.
     pub(super) seconds: f64,
     /// Whether the run goes on.
     pub(super) is_running: bool,
@@ -24,9 +26,23 @@ impl Clock {
     pub(super) fn new(start: Option<Timestamp>, seconds: f64) -> Self {
         Self {
             start: start.unwrap_or_default(),
+            from: 0.0,
             seconds: seconds.max(0.001),
             is_running: false,
         }
+    }
+
+    /// The same clock, with an axis that has only the time of `subject`.
+    pub(super) fn focus(self, subject: &Subject) -> Self {
+        Self {
+            from: self.seconds(subject.started),
+            ..Self::new(Some(self.start), subject.seconds)
+        }
+    }
+
+    /// Where the axis ends.
+    pub(super) fn end(self) -> f64 {
+        self.from + self.seconds
     }
 
     /// Seconds since the beginning.
@@ -39,9 +55,9 @@ impl Clock {
         self.seconds(banquet_core::verdict::moment(at))
     }
 
-    /// Hundredths of the run until so many seconds.
+    /// Hundredths of the axis until so many seconds.
     pub(super) fn percent(self, seconds: f64) -> f64 {
-        (seconds / self.seconds * 100.0).clamp(0.0, 100.0)
+        ((seconds - self.from) / self.seconds * 100.0).clamp(0.0, 100.0)
     }
 
     /// The CSS that places an interval on a track, and its width in percent.
@@ -93,6 +109,50 @@ pub(super) fn captions(noun: &str, lines: impl ExactSizeIterator<Item = String>)
                 @for line in lines.take(FOLDED) { (line) }
             }
         }
+    }
+}
+
+/// The first `open` of `items`. The others, which `noun` names, are folded.
+pub(super) fn first_few(open: usize, noun: &str, items: &[Markup]) -> Markup {
+    let (shown, folded) = items.split_at(items.len().min(open));
+    html! {
+        @for item in shown { (item) }
+        @if !folded.is_empty() {
+            details {
+                summary { (count_of(folded.len(), &format!("more {noun}"))) }
+                @for item in folded { (item) }
+            }
+        }
+    }
+}
+
+/// A message. The middle of a long one is folded, because a traceback has its cause at the top or at the bottom.
+pub(super) fn message(text: &str) -> Markup {
+    const AT_EACH_END: usize = 4;
+    const LONGEST_UNFOLDED: usize = 12;
+    let lines: Vec<&str> = text.trim_end().lines().collect();
+    let block = |lines: &[&str]| html! { pre { (Text(&lines.join("\n"))) } };
+    html! {
+        div.message {
+            @if lines.len() <= LONGEST_UNFOLDED {
+                (block(&lines))
+            } @else {
+                @let (head, rest) = lines.split_at(AT_EACH_END);
+                @let (middle, tail) = rest.split_at(rest.len() - AT_EACH_END);
+                (block(head))
+                details { summary { (middle.len()) " more lines" } (block(middle)) }
+                (block(tail))
+            }
+        }
+    }
+}
+
+/// The title of a step or action, in words that need no glossary.
+pub(super) fn part_title(part: &Part) -> &str {
+    if part.step.is_empty() {
+        action_title(&part.title)
+    } else {
+        &part.title
     }
 }
 

@@ -5,6 +5,7 @@ mod beats;
 mod document;
 pub mod exploration;
 mod failures;
+mod files;
 mod health;
 pub(crate) mod live;
 mod log;
@@ -16,19 +17,23 @@ mod steps;
 mod timeline;
 mod traffic;
 
+use std::collections::HashMap;
 use std::io;
 use std::path::Path;
 
+use banquet_core::plan::and_more;
 use banquet_core::record;
+use banquet_core::run::EventKind;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::report::lines::renderer::Renderer;
-use crate::report::lines::text::nonzero_counts;
+use crate::report::lines::text::{nonzero_counts, path};
 use crate::report::stored::replay::Replay;
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 use beats::Plots;
-use log::{Gathered, Log};
+use failures::Failures;
+use log::Gathered;
 use markup::{Clock, Text, result_class, section, took};
 use observations::Observations;
 
@@ -40,24 +45,32 @@ const SCRIPT: &str = include_str!("page.js");
 pub fn html(replay: &Replay) -> io::Result<String> {
     let clock = Clock::of(&replay.verdict);
     let (gathered, plots) = match &replay.path {
-        Some(path) => read(path, clock)?,
+        Some(path) => read(path, &replay.verdict, clock)?,
         None => Default::default(),
     };
     let mut observations = Observations::default();
     if let Some(path) = &replay.path {
         observations.advance(path);
     }
-    Ok(page(replay, &gathered.log(), &plots, &observations, clock).into_string())
+    Ok(page(replay, &gathered, &plots, &observations, clock).into_string())
 }
 
 /// What of the record at `path` is in no verdict: all that was said, and every beat.
-fn read(path: &Path, clock: Clock) -> io::Result<(Gathered, Plots)> {
+fn read(path: &Path, verdict: &Verdict, clock: Clock) -> io::Result<(Gathered, Plots)> {
+    let subjects = verdict.subjects.iter();
+    let axes: HashMap<_, _> = subjects
+        .map(|subject| (&subject.name, clock.focus(subject)))
+        .collect();
     let (mut log, mut plots) = (Gathered::default(), Plots::default());
     let mut progress = Progress::default();
     let mut renderer = Renderer::default();
     record::read(path, |event| {
         progress.event(&event);
-        plots.event(&event, &progress, clock);
+        if let EventKind::HeartbeatSampled { place, .. } = &event.kind
+            && let Some(axis) = axes.get(&place.subject)
+        {
+            plots.event(&event, &progress, *axis);
+        }
         log.event(&event, &progress, &mut renderer, clock);
     })?;
     Ok((log, plots))
@@ -65,30 +78,50 @@ fn read(path: &Path, clock: Clock) -> io::Result<(Gathered, Plots)> {
 
 fn page(
     replay: &Replay,
-    log: &Log,
+    gathered: &Gathered,
     plots: &Plots,
     observations: &Observations,
     clock: Clock,
 ) -> Markup {
     let verdict = &replay.verdict;
     let title = headline(verdict);
-    let traffic = traffic::render(verdict, observations, clock);
+    let log = gathered.log();
+    let failures = Failures::new(replay);
+    let timeline = timeline::render(verdict, plots, observations, |subject| clock.focus(subject));
+    let steps = steps::render(verdict, &failures, &log, clock);
+    let sections = [
+        ("failures", "What failed", failures.render(&log, clock)),
+        ("warnings", "Warnings", warnings(verdict)),
+        ("files", "Logs and files", files::render(replay, gathered)),
+        (
+            "timeline",
+            "Timeline",
+            Some(section("timeline", "Timeline", timeline)),
+        ),
+        (
+            "traffic",
+            "Traffic",
+            traffic::render(verdict, observations, clock),
+        ),
+        ("steps", "Steps", Some(section("steps", "Steps", steps))),
+        ("log", "Full log", Some(section("log", "Full log", &log))),
+    ];
+    let class = result_class(verdict.result, verdict.flaky());
     html! {
         (DOCTYPE)
         html lang="en" {
             (document::head(&format!("{title}: {}", verdict.result.word()), ""))
-            body data-seconds=(format!("{:.3}", clock.seconds)) {
-                (page_header(replay, &title, traffic.is_some()))
-                main {
-                    (section("failures", "Failures", failures::render(replay, log, clock)))
-                    @if verdict.warning_count() > 0 {
-                        (section("warnings", "Warnings", warnings(verdict)))
+            body {
+                header class={ "run " (class) } {
+                    h1 { span class={ "badge " (class) } { (class) } " " (Text(&title)) }
+                    (fact_list(replay))
+                    nav aria-label="Parts of the report" {
+                        @for (id, name, content) in &sections {
+                            @if content.is_some() { a href={ "#" (id) } { (name) } " " }
+                        }
                     }
-                    (section("timeline", "Timeline", timeline::render(verdict, plots, observations, clock)))
-                    (traffic.unwrap_or_default())
-                    (section("steps", "Steps", steps::render(replay, log, clock)))
-                    (section("log", "Log", log))
                 }
+                main { @for (_, _, content) in sections { (content.unwrap_or_default()) } }
                 script { "\n" (PreEscaped(SCRIPT)) }
             }
         }
@@ -96,65 +129,70 @@ fn page(
     }
 }
 
-fn warnings(verdict: &Verdict) -> Markup {
-    html! {
+/// None if there are no warnings.
+fn warnings(verdict: &Verdict) -> Option<Markup> {
+    let list = html! {
         @for subject in &verdict.subjects {
             @for warning in &subject.warnings {
-                pre.message { (Text(&format!("{}: {warning}", subject.name))) }
-                p.hint { (Text(&warning.help)) }
+                article.failure.warning {
+                    h3 { (Text(&warning.message)) }
+                    p.where {
+                        @if !warning.step.is_empty() { "step " (path(&warning.step)) " of " }
+                        (Text(&subject.name))
+                        span.cause title="The name of this warning in kitchen.yml and in JSON" { (Text(&warning.code)) }
+                    }
+                    p.hint { (Text(&warning.help)) }
+                }
             }
         }
-    }
+    };
+    (verdict.warning_count() > 0).then(|| section("warnings", "Warnings", list))
 }
 
-/// `web-centos-7`, `3 of 12 did not pass`.
+/// `web-centos-7`, or `2 of 12 did not pass: web-centos-7, db-centos-7`.
 fn headline(verdict: &Verdict) -> String {
+    const NAMED: usize = 4;
     let result = verdict.result.word();
-    let bad = verdict
-        .subjects
-        .iter()
-        .filter(|it| it.result > Ended::NotRun);
-    match (&verdict.subjects[..], bad.count()) {
+    let subjects = verdict.subjects.iter();
+    let bad: Vec<&str> = subjects
+        .filter(|subject| subject.result > Ended::NotRun)
+        .map(|subject| subject.name.as_str())
+        .collect();
+    let (named, others) = bad.split_at(bad.len().min(NAMED));
+    let names = named.join(", ") + &and_more(others.len());
+    match (&verdict.subjects[..], bad.len()) {
         ([], _) => format!("Nothing was done: {result}"),
         ([only], _) => only.name.clone(),
         (all, 0) => format!("All {} {result}", all.len()),
-        (all, bad) => format!("{bad} of {} did not pass", all.len()),
+        (all, bad) => format!("{bad} of {} did not pass: {names}", all.len()),
     }
 }
 
-fn page_header(replay: &Replay, title: &str, has_traffic: bool) -> Markup {
-    let verdict = &replay.verdict;
-    let class = result_class(verdict.result, verdict.flaky());
+fn fact_list(replay: &Replay) -> Markup {
     html! {
-        header class=(class) {
-            p class={ "badge " (class) } { (class) }
-            h1 { (Text(title)) }
-            dl.facts {
-                @for (name, value) in facts(verdict).into_iter().chain([("Tested", replay.describe_provenance())]) {
-                    @if !value.is_empty() && value != "0" {
-                        div { dt { (name) } dd { (Text(&value)) } }
-                    }
+        dl.facts {
+            @for (name, value) in facts(replay) {
+                @if !value.is_empty() && value != "0" {
+                    div { dt { (name) } dd { (Text(&value)) } }
                 }
             }
-            @if verdict.result == Ended::Unfinished {
-                p.remark {
-                    "The record of this run has no end: it was killed, its disk was full, or it "
-                    "goes on. It is shown as far as it goes."
-                }
-            }
-            nav aria-label="Parts of the report" {
-                a href="#failures" { "Failures" } " "
-                a href="#timeline" { "Timeline" } " "
-                @if has_traffic { a href="#traffic" { "Traffic" } " " }
-                a href="#steps" { "Steps" } " "
-                a href="#log" { "Log" }
+        }
+        @if replay.verdict.result == Ended::Unfinished {
+            p.remark {
+                "The record of this run has no end: it was killed, its disk was full, or it "
+                "goes on. It is shown as far as it goes."
             }
         }
     }
 }
 
-fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
-    let command = verdict.subjects.first().map_or("", |it| &it.command);
+fn facts(replay: &Replay) -> [(&'static str, String); 11] {
+    let verdict = &replay.verdict;
+    let tested = replay.tested.clone().unwrap_or_default();
+    let mut command = vec!["kitchen"];
+    command.extend(verdict.subjects.first().map(|subject| &*subject.command));
+    command.extend(tested.gate.then_some("--gate"));
+    command.extend(tested.partial.iter().map(String::as_str));
     let began = verdict
         .started
         .map(|it| it.strftime("%Y-%m-%d %H:%M:%S UTC").to_string());
@@ -167,7 +205,7 @@ fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
         (all, bad) => format!("{all}, {bad} failed"),
     };
     let counts = verdict.tests;
-    let tested = nonzero_counts([
+    let results = nonzero_counts([
         (counts.passed, "passed"),
         (counts.failed, "failed"),
         (counts.skipped, "skipped"),
@@ -176,14 +214,19 @@ fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
     let tests = verdict.subjects.iter().flat_map(|it| &it.tests);
     let flaky = parts().filter(|it| it.flaky).count() + tests.filter(|it| it.flaky).count();
     [
-        ("Command", format!("kitchen {command}")),
-        ("Began", began.unwrap_or_default()),
-        ("Took", took(verdict.seconds)),
-        ("Members", members.to_string()),
-        ("Steps", steps),
-        ("Tests", tested),
+        ("Tests", results),
         ("Flaky", flaky.to_string()),
         ("Warnings", verdict.warning_count().to_string()),
+        ("Steps", steps),
+        ("Members", members.to_string()),
+        ("Took", took(verdict.seconds)),
+        ("Began", began.unwrap_or_default()),
+        ("Command", command.join(" ")),
+        (
+            "Commit",
+            format!("{:.12}", tested.commit.as_deref().unwrap_or_default()),
+        ),
+        ("Build", tested.build.clone().unwrap_or_default()),
         ("Run", verdict.run.clone()),
     ]
 }

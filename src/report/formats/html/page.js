@@ -13,7 +13,7 @@
     "": ["All levels", () => true],
     output: ["Output", (level) => level === "out" || level === "err"],
     err: ["Standard error", (level) => level === "err"],
-    words: ["Words of the kitchen", (level) => level !== "out" && level !== "err"],
+    words: ["Messages of the kitchen", (level) => level !== "out" && level !== "err"],
     warn: ["Warnings and errors", (level) => level === "warn" || level === "error"],
     error: ["Errors", (level) => level === "error"],
   };
@@ -222,9 +222,9 @@
   }
 
   const jump = log();
-  const seconds = +document.body.dataset.seconds;
   for (const figure of document.querySelectorAll(".timeline")) {
     const { lanes } = timeline(figure);
+    const seconds = (part) => +figure.dataset.from + part * figure.dataset.seconds;
     const cursor = make("div", "cursor");
     const label = make("b");
     cursor.append(label);
@@ -240,12 +240,12 @@
       cursor.hidden = !here;
       if (!here) return;
       cursor.style.left = `${here.left}px`;
-      label.textContent = `+${(here.part * seconds).toFixed(3)} s`;
+      label.textContent = `+${seconds(here.part).toFixed(3)} s`;
     });
     lanes.addEventListener("pointerleave", () => (cursor.hidden = true));
     lanes.addEventListener("dblclick", (event) => {
       const here = moment(event);
-      if (here && jump) jump(here.part * seconds, "");
+      if (here && jump) jump(seconds(here.part), "");
     });
   }
   document.body.dataset.ready = "yes";

@@ -1,25 +1,25 @@
 //! Every step and every test as a table, for those who search and for readers without scripts.
 
-use banquet_core::record::MaskedCopy;
-use banquet_core::verdict::{Ended, Part, Subject, Test};
-use banquet_system::encoding::url_path;
+use std::collections::HashMap;
+
+use banquet_core::verdict::{Ended, Part, Subject, Test, Verdict};
 use maud::{Markup, html};
 
-use super::failures::{self, Card};
+use super::failures::{Card, Failures};
 use super::log::Log;
-use super::markup::{Clock, Text, moment, result_class, result_label, took};
-use crate::report::formats::links::relative_path;
+use super::markup::{Clock, Text, moment, part_title, result_class, result_label, took};
 use crate::report::lines::details::{quotes_test, remainder};
 use crate::report::lines::text::{AS_EXPECTED, path};
-use crate::report::stored::replay::Replay;
 
 const COLUMNS: [&str; 6] = ["Step", "Member", "Began", "Took", "Result", "Remarks"];
 
-pub fn render(replay: &Replay, log: &Log, clock: Clock) -> Markup {
-    let cards = failures::cards(replay);
+pub fn render(verdict: &Verdict, failures: &Failures<'_>, log: &Log, clock: Clock) -> Markup {
+    let mut cards = vec![Vec::new(); verdict.subjects.len()];
+    for card in failures.shown() {
+        cards[card.index].push(card);
+    }
     html! {
-        @for (index, subject) in replay.verdict.subjects.iter().enumerate() {
-            @let cards = Vec::from_iter(cards.iter().filter(|it| it.subject == index));
+        @for (index, (subject, cards)) in verdict.subjects.iter().zip(&cards).enumerate() {
             @let class = result_class(subject.result, subject.flaky);
             h3 id={ "s" (index) } {
                 (Text(&subject.name)) " " span class={ "badge " (class) } { (result_label(class, clock.is_running && subject.result == Ended::Unfinished)) }
@@ -29,10 +29,7 @@ pub fn render(replay: &Replay, log: &Log, clock: Clock) -> Markup {
             @if let Some(rest) = subject.failure.as_ref().and_then(|it| remainder(&it.message, shown)) {
                 pre.message { (Text(&rest)) }
             }
-            @for file in &subject.files {
-                p.file { "Stored " (file_link(replay, file)) }
-            }
-            @if !subject.parts.is_empty() { (Table { index, subject, cards, log, clock }.render()) }
+            @if !subject.parts.is_empty() { (Table::new(index, subject, cards, log, clock).render()) }
         }
     }
 }
@@ -41,30 +38,60 @@ fn card_link(card: &Card<'_>) -> Markup {
     html! { a href={ "#" (card.id) } { "See the failure" } }
 }
 
-fn file_link(replay: &Replay, file: &str) -> Markup {
-    if let Some(url) = &replay.file_url {
-        return match MaskedCopy::name(file, &replay.verdict.run) {
-            Some(name) => {
-                html! { a href={ (url) (url_path(&name)) } { (Text(&name)) } }
-            }
-            None => html! { (Text(file)) },
-        };
-    }
-    let file = relative_path(file, &replay.link_base);
-    let url = url_path(&file);
-    html! { a href=(Text(&url)) { (Text(&file)) } }
-}
-
 /// The table of the subject at `index`.
 struct Table<'a> {
     index: usize,
     subject: &'a Subject,
-    cards: Vec<&'a Card<'a>>,
+    /// By the number of their part.
+    cards: HashMap<usize, &'a Card<'a>>,
+    tests: HashMap<Option<usize>, Vec<&'a Test>>,
+    /// The messages of the failures inside of each block.
+    inner_failures: HashMap<&'a [usize], Vec<&'a str>>,
     log: &'a Log<'a>,
     clock: Clock,
 }
 
-impl Table<'_> {
+impl<'a> Table<'a> {
+    fn new(
+        index: usize,
+        subject: &'a Subject,
+        cards: &[&'a Card<'a>],
+        log: &'a Log<'a>,
+        clock: Clock,
+    ) -> Self {
+        /// The message of a block quotes only a few of them.
+        const MAX_INNER_FAILURES: usize = 50;
+
+        let mut tests: HashMap<_, Vec<_>> = HashMap::new();
+        for test in &subject.tests {
+            tests.entry(test.part).or_default().push(test);
+        }
+        let mut inner_failures: HashMap<_, Vec<_>> = HashMap::new();
+        for part in &subject.parts {
+            let Some(failure) = &part.failure else {
+                continue;
+            };
+            for depth in 1..part.step.len() {
+                let messages = inner_failures.entry(&part.step[..depth]).or_default();
+                if messages.len() < MAX_INNER_FAILURES {
+                    messages.push(failure.message.as_str());
+                }
+            }
+        }
+        let cards = cards.iter();
+        Self {
+            index,
+            subject,
+            cards: cards
+                .filter_map(|card| Some((card.part?.number, *card)))
+                .collect(),
+            tests,
+            inner_failures,
+            log,
+            clock,
+        }
+    }
+
     fn label(&self, class: &'static str) -> &'static str {
         result_label(
             class,
@@ -106,7 +133,7 @@ impl Table<'_> {
         let from = intervals().map(|(from, _)| from).fold(until, f64::min);
         html! {
             tr class={ "phase " (class) } {
-                th scope="row" class="d0" { (Text(&parts[0].title)) }
+                th scope="row" class="d0" { (Text(part_title(&parts[0]))) }
                 td { (parts.len()) " members" }
                 td { (self.log.link(from, &self.subject.name, &moment(from))) }
                 td { (took((until - from).max(0.0))) }
@@ -143,7 +170,7 @@ impl Table<'_> {
             tr id={ "s" (self.index) "p" (part.number) } class=(class) {
                 th scope="row" class={ "d" (depth) } {
                     @if !part.step.is_empty() { span.number { (path(&part.step)) } " " }
-                    (Text(&part.title))
+                    (Text(part_title(part)))
                 }
                 td { (Text(member.unwrap_or_default())) }
                 td { @if let Some(at) = start { (self.log.link(at, who, &moment(at))) } }
@@ -152,7 +179,7 @@ impl Table<'_> {
                 td {
                     @if part.attempts > 1 { (part.attempts) " attempts. " }
                     (self.part_remark(part))
-                    @for earlier in &part.retried { br; "before: " (Text(&earlier.message)) }
+                    @for earlier in &part.retried { br; "An earlier attempt: " (Text(&earlier.message)) }
                 }
             }
             (self.test_rows(Some(part)))
@@ -164,21 +191,14 @@ impl Table<'_> {
         let Some(failure) = &part.failure else {
             return html! { (Text(part.reason.as_deref().unwrap_or_default())) };
         };
-        let card = self
-            .cards
-            .iter()
-            .find(|card| card.part.is_some_and(|it| it.number == part.number));
-        let inner = self.subject.parts.iter().filter(|it| {
-            !part.step.is_empty()
-                && it.step.len() > part.step.len()
-                && it.step.starts_with(&part.step)
-        });
-        let shown = card
-            .map(|it| &it.failed.failure)
+        let card = self.cards.get(&part.number);
+        let inner = self.inner_failures.get(&part.step[..]);
+        let shown = card.map(|card| card.failed.failure.message.as_str());
+        let shown = shown
             .into_iter()
-            .chain(inner.filter_map(|it| it.failure.as_ref()));
+            .chain(inner.into_iter().flatten().copied());
         html! {
-            @if let Some(rest) = remainder(&failure.message, shown.map(|it| it.message.as_str())) { (Text(&rest)) " " }
+            @if let Some(rest) = remainder(&failure.message, shown) { (Text(&rest)) " " }
             @if let Some(card) = card { (card_link(card)) }
         }
     }
@@ -188,7 +208,8 @@ impl Table<'_> {
             test.message.as_deref(),
             part.and_then(|it| it.failure.as_ref()),
         );
-        match self.cards.iter().find(|it| it.tests.contains(&test)) {
+        let card = part.and_then(|part| self.cards.get(&part.number));
+        match card.filter(|_| test.result == Ended::Failed) {
             Some(card) => card_link(card),
             None if failure.is_some_and(|it| quotes_test(&it.message, &test.name, reason)) => {
                 Markup::default()
@@ -199,9 +220,9 @@ impl Table<'_> {
 
     /// The tests of a part, or those that belong to none.
     fn test_rows(&self, part: Option<&Part>) -> Markup {
-        let belongs = |test: &&Test| test.part == part.map(|part| part.number);
+        let tests = self.tests.get(&part.map(|part| part.number));
         html! {
-            @for test in self.subject.tests.iter().filter(belongs) {
+            @for test in tests.into_iter().flatten() {
                 @let class = result_class(test.result, test.flaky);
                 tr class={ "test " (class) } {
                     th scope="row" { (Text(&test.name)) }
@@ -211,7 +232,7 @@ impl Table<'_> {
                     td.result { @if test.expected_failure { (AS_EXPECTED) } @else { (self.label(class)) } }
                     td {
                         (self.test_remark(test, part))
-                        @for earlier in &test.retried { br; "before: " (Text(earlier)) }
+                        @for earlier in &test.retried { br; "An earlier attempt: " (Text(earlier)) }
                     }
                 }
             }

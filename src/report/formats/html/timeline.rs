@@ -1,13 +1,14 @@
 //! What each member did when: a lane a member over one clock, faults as marks, heartbeats below.
 
 use banquet_core::matrix::Form;
-use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict};
+use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict, duration};
 use maud::{Markup, html};
 
 use super::beats::{self, Plots};
 use super::health;
-use super::markup::{Clock, Text, moment, result_class, result_label, took};
+use super::markup::{Clock, Text, moment, part_title, result_class, result_label, took};
 use super::observations::{Observations, Tracks};
+use crate::report::lines::text::minutes;
 
 /// What the colours mean, by the names of their styles.
 const LEGEND: [(&str, &str); 16] = [
@@ -18,7 +19,7 @@ const LEGEND: [(&str, &str); 16] = [
     ("wait", "wait"),
     ("destroy", "destroy"),
     ("disruption", "fault"),
-    ("force", "in force"),
+    ("force", "fault in force"),
     ("heartbeat", "heartbeat"),
     ("loss", "failed request"),
     ("down", "outage"),
@@ -32,11 +33,12 @@ const LEGEND: [(&str, &str); 16] = [
 /// Least width of a fault with room for words, in hundredths of the run.
 const WIDE: f64 = 8.0;
 
+/// `clock_of` gives the axis of a subject, which must be that of its `plots`.
 pub fn render(
     verdict: &Verdict,
     plots: &Plots,
     observations: &Observations,
-    clock: Clock,
+    clock_of: impl Fn(&Subject) -> Clock,
 ) -> Markup {
     html! {
         @if observations.is_incomplete(verdict.result == Ended::Unfinished) {
@@ -44,7 +46,9 @@ pub fn render(
         }
         (legend())
         @for (index, subject) in verdict.subjects.iter().enumerate() {
-            (figure(index, subject, plots, observations.tracks(&subject.name), clock))
+            @if !subject.members.is_empty() {
+                (figure(index, subject, plots, observations.tracks(&subject.name), clock_of(subject)))
+            }
         }
     }
 }
@@ -62,7 +66,7 @@ pub fn figure(
 ) -> Markup {
     let name = Text(&subject.name);
     html! {
-        figure.timeline {
+        figure.timeline data-from=(format!("{:.3}", clock.from)) data-seconds=(format!("{:.3}", clock.seconds)) {
             figcaption { (name) " " span.zoom {} }
             div.scroll tabindex="0" role="group" aria-label={ "Timeline of " (name) } {
                 div.lanes {
@@ -87,13 +91,20 @@ fn axis(clock: Clock) -> Markup {
     ];
     let every = every.into_iter().find(|it| clock.seconds / it <= 12.0);
     let every = every.unwrap_or(clock.seconds / 10.0);
-    let marks = std::iter::successors(Some(0.0), |at| Some(at + every));
+    let first = (clock.from / every).ceil();
+    let marks = (0..).map(|index| (first + f64::from(index)) * every);
+    // Far from the start, the usual form is too coarse for a short axis.
+    let label = |at: f64| match at {
+        1.0..100.0 if every < 0.1 => format!("{at:.2} s"),
+        100.0.. if every < 60.0 && clock.from > clock.seconds => minutes(duration(at)),
+        _ => took(at),
+    };
     html! {
         div.axis {
             div.name {}
             div.track {
-                @for at in marks.take_while(|at| *at <= clock.seconds) {
-                    span style=(format!("left:{:.3}%", clock.percent(at))) { (took(at)) }
+                @for at in marks.take_while(|at| *at <= clock.end()) {
+                    span style=(format!("left:{:.3}%", clock.percent(at))) { (label(at)) }
                 }
             }
         }
@@ -138,7 +149,7 @@ fn end_of_steps(subject: &Subject, clock: Clock) -> f64 {
 
 fn fault_mark(fault: &Fault, clock: Clock) -> Markup {
     let from = clock.seconds(fault.set);
-    let to = fault.healed.map_or(clock.seconds, |at| clock.seconds(at));
+    let to = fault.healed.map_or(clock.end(), |at| clock.seconds(at));
     let (place, width) = clock.place(from, to);
     html! {
         i.fault style=(place) title={ (Text(&fault.what)) " at " (moment(from)) } {
@@ -171,7 +182,11 @@ fn stacked<'a>(parts: impl Iterator<Item = &'a Part>, clock: Clock) -> Vec<(&'a 
 fn bar(index: usize, part: &Part, row: usize, clock: Clock) -> Markup {
     let at = part.started.map_or(0.0, |at| clock.seconds(at));
     let (place, _) = clock.place(at, at + part.seconds);
-    let label = part.headline();
+    let label = if part.step.is_empty() {
+        part_title(part).into()
+    } else {
+        part.headline()
+    };
     let class = result_class(part.result, part.flaky);
     let group = Form::named(&part.action).map_or("other", |form| form.group);
     html! {

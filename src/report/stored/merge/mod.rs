@@ -20,8 +20,8 @@ use jiff::Timestamp;
 use super::replay::Replay;
 use crate::report::terminal::ending::MERGED;
 use choice::Choice;
-pub use search::store_attempt;
 use search::{Candidate, TESTS, find_candidates};
+pub use search::{is_other_file, store_attempt};
 
 /// The record of one shard.
 struct Input {
@@ -105,8 +105,18 @@ impl Merge {
         Ok(merge)
     }
 
+    /// Reads the joined record at `path`. Its collected files are those beside the records of the shards.
+    pub fn replay(&self, path: &Path) -> io::Result<Replay> {
+        let mut replay = Replay::read(path)?;
+        replay.tested = self.provenance();
+        for input in &self.inputs {
+            replay.locate_files(&input.verdict.run, &input.path);
+        }
+        Ok(replay)
+    }
+
     /// The provenance of the shards, if each of them records one.
-    pub fn provenance(&self) -> Option<Provenance> {
+    fn provenance(&self) -> Option<Provenance> {
         let all: Option<Vec<_>> = self.inputs.iter().map(|it| it.tested.as_ref()).collect();
         all?.into_iter().max_by_key(|it| it.partial.len()).cloned()
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_core::event::{Event, EventKind, Shard};
 use banquet_core::explore::Exploration;
-use banquet_core::record::{Entry, Follower, Provenance, Runs};
+use banquet_core::record::{self, EVENTS, Entry, Follower, Provenance, Runs};
 use banquet_core::verdict::Verdict;
 use banquet_system::files;
 use jiff::Timestamp;
@@ -103,6 +103,14 @@ pub fn store_attempt(runs: &Path, number: usize, of: usize) -> io::Result<()> {
     )
 }
 
+/// Whether `path` is a file that has neither the name nor the header of a record, such as a JUnit report.
+pub fn is_other_file(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    path.is_file()
+        && !name.starts_with(EVENTS)
+        && record::read(path, drop).is_ok_and(|ending| ending.header.is_none())
+}
+
 /// `path` is a record, the directory of a run, or a directory with runs below it. Of those, all shards
 /// of tests count, or else those of explorations, or else all tests. The result is never empty.
 pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
@@ -129,7 +137,7 @@ pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
     let rank = |it: &Candidate| (it.shard.is_none(), it.is_exploration());
     let best =
         found.iter().map(rank).min().ok_or_else(|| {
-            io::Error::other("it has no recorded test in a file RUN/events.ndjson")
+            io::Error::other("it has no recorded test. Let each job upload its directory `.kitchen/runs`, with hidden files")
         })?;
     found.retain(|it| rank(it) == best);
     Ok(found)

@@ -102,7 +102,7 @@ fn files_come_home_even_from_a_member_that_was_off() {
         Vec::from_iter(paths.map(|it| project.read(it))),
         ["early\n", "why\n"]
     );
-    assert!(project.read("h.html").contains("/files/a-p/srv/log/db\">"));
+    assert!(project.read("h.html").contains("<pre>why\n</pre>"));
 }
 
 #[needs("sandbox")]

@@ -1,0 +1,69 @@
+//! Decides which texts say the same, apart from names, numbers and ids.
+
+use std::collections::{HashMap, HashSet};
+use std::hash::Hash;
+
+use banquet_core::verdict::{Test, Verdict};
+
+/// The names of the clusters, members, suites and platforms of a run.
+pub struct Names<'a>(HashSet<&'a str>);
+
+impl<'a> Names<'a> {
+    pub fn new(verdict: &'a Verdict) -> Self {
+        let names = verdict.subjects.iter().flat_map(|subject| {
+            let own = [&subject.name, &subject.suite, &subject.platform];
+            own.into_iter()
+                .chain(&subject.members)
+                .chain(&subject.suites)
+        });
+        Self(names.map(String::as_str).collect())
+    }
+
+    /// The words of `text`, without names and without those that have a digit.
+    pub fn shape(&self, text: &str) -> String {
+        self.shape_without(text, &HashSet::new())
+    }
+
+    fn shape_without(&self, text: &str, more_names: &HashSet<&str>) -> String {
+        let stays = |word: &&str| {
+            !self.0.contains(word)
+                && !more_names.contains(word)
+                && !word.contains(|letter: char| letter.is_ascii_digit())
+        };
+        words(text).filter(stays).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The shape of the two ends of a test's message. The middle of a traceback has the test's own code.
+    pub fn shape_of_test(&self, test: &Test) -> String {
+        const FIRST_LINES: usize = 2;
+        let identifiers = words(&test.name).filter(|word| word.contains('_'));
+        let message = test.message.as_deref().unwrap_or_default();
+        let mut lines = message.lines().filter(|line| !line.trim().is_empty());
+        let mut ends: Vec<&str> = lines.by_ref().take(FIRST_LINES).collect();
+        ends.extend(lines.next_back());
+        self.shape_without(&ends.join("\n"), &identifiers.collect())
+    }
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| !letter.is_alphanumeric() && !"-_.".contains(letter))
+        .map(|word| word.trim_matches(['-', '.']))
+        .filter(|word| !word.is_empty())
+}
+
+/// Groups the items with equal keys, in the order of their first appearance.
+pub fn group_by<T, K: Eq + Hash>(
+    items: impl IntoIterator<Item = T>,
+    key: impl Fn(&T) -> K,
+) -> Vec<Vec<T>> {
+    let mut groups: Vec<Vec<T>> = Vec::new();
+    let mut indices = HashMap::new();
+    for item in items {
+        let index = *indices.entry(key(&item)).or_insert(groups.len());
+        if index == groups.len() {
+            groups.push(Vec::new());
+        }
+        groups[index].push(item);
+    }
+    groups
+}
