@@ -126,7 +126,9 @@ impl<'a> Machine<'a> {
             return Err(Stop::Limit("makes a text of more than 32 MiB"));
         }
         if self.steps > STEPS {
-            Err(Stop::Limit("takes too many steps; does a loop ever end?"))
+            Err(Stop::Limit(
+                "takes more than 3000000 steps, counting one for every 16 bytes of text that it handles",
+            ))
         } else {
             Ok(())
         }

@@ -95,7 +95,9 @@ fn walk(
     }
     *looked += 1;
     if *looked > DIRECTORIES {
-        return Err(Stop::Limit("looks for files in too many directories"));
+        return Err(Stop::Limit(
+            "looks for files in more than 10000 directories",
+        ));
     }
     let folder = machine
         .environment

@@ -23,7 +23,7 @@ fn endless_templates_end() {
         "<% begin; loop { }; rescue Exception; end %>",
     ] {
         let message = text(template);
-        let refused = ["too many steps", "32 MiB"]
+        let refused = ["3000000 steps", "32 MiB"]
             .iter()
             .any(|why| message.contains(why));
         assert!(refused, "{template}: {message}");

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::error::{ParseError, Reason};
-use super::number::{Decimal, too_large};
+use super::number::{Decimal, name_limit, too_large};
 
 /// 250 years. Longer durations, which people write for "no limit", count as this one, so that it is
 /// safe to add any of them to a point in time.
@@ -27,6 +27,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, ParseError> {
     });
     nanos
         .map(|nanos| Duration::from_nanos(nanos).min(LONGEST_DURATION))
+        .map_err(|reason| name_limit(reason, &format!("{MAX_SECONDS} seconds")))
         .map_err(|reason| ParseError::new(text, expected, reason))
 }
 

@@ -80,6 +80,15 @@ pub(super) fn too_large() -> Reason {
     Some("it is too large".into())
 }
 
+/// Adds `limit` to the reason of [`too_large`], and leaves all others as they are.
+pub(super) fn name_limit(reason: Reason, limit: &str) -> Reason {
+    if reason == too_large() {
+        Some(format!("it is too large, and the limit is {limit}"))
+    } else {
+        reason
+    }
+}
+
 /// Bytes of the digits, points, separators and exponent at the start of `text`.
 fn number_length(text: &str) -> usize {
     let bytes = text.as_bytes();
@@ -137,7 +146,13 @@ fn integer<T: TryFrom<i128>>(text: &str) -> Result<T, Reason> {
 
 /// A whole number that a `T` can hold: `5`, `-5`, `1_000`, `1,000`. Leading zeros are not octal.
 pub fn parse_integer<T: TryFrom<i128>>(text: &str) -> Result<T, ParseError> {
-    integer(text).map_err(|reason| ParseError::new(text, "a whole number in its range", reason))
+    integer(text).map_err(|reason| {
+        // The largest value of each integer type is one less than a power of two.
+        let mut maxima = (0..i128::BITS).map(|shift| i128::MAX >> shift);
+        let maximum = maxima.find(|maximum| T::try_from(*maximum).is_ok());
+        let reason = name_limit(reason, &maximum.unwrap_or_default().to_string());
+        ParseError::new(text, "a whole number in its range", reason)
+    })
 }
 
 /// A finite number: `1.5`, `-2`, `1e3`.

@@ -1,7 +1,7 @@
 //! Numbers of bytes.
 
 use super::error::{ParseError, Reason};
-use super::number::{Decimal, too_large};
+use super::number::{Decimal, name_limit, too_large};
 
 /// The meaning of `k`, `MB` and the other units without an `i`. `KiB` and `Mi` are always binary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +52,10 @@ fn bytes(text: &str, base: SizeBase) -> Result<u64, Reason> {
     if unit == 1 && !number.is_whole() {
         return Err(Some("a number with a fraction needs a unit".into()));
     }
-    u64::try_from(number.times(unit)?).map_err(|_| too_large())
+    let bytes = number.times(unit);
+    bytes
+        .and_then(|bytes| u64::try_from(bytes).map_err(|_| too_large()))
+        .map_err(|reason| name_limit(reason, &format!("{} bytes", u64::MAX)))
 }
 
 fn unit_in_bytes(name: &str, base: SizeBase) -> Result<u64, Reason> {

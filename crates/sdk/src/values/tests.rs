@@ -54,7 +54,7 @@ fn refused_durations_name_the_cause() {
         ("1s1m", "largest first"),
         ("1s1s", "once"),
         ("-1s", "negative"),
-        ("1e18", "too large"),
+        ("1e18", "the limit is 1000000000000 seconds"),
         ("1e400", "too large"),
     ] {
         assert!(reason(parse_duration(text)).contains(cause), "{text}");
@@ -104,7 +104,7 @@ fn refused_sizes_name_the_cause() {
         ("-1", "negative"),
         ("10Mbit/s", "not bits"),
         ("5 gigs", "`gigs` is not one of the units"),
-        ("99999999TB", "too large"),
+        ("99999999TB", "the limit is 18446744073709551615 bytes"),
     ] {
         assert!(reason(parse_rate(text)).contains(cause), "{text}");
     }
@@ -125,6 +125,8 @@ fn percentages_ports_and_numbers() {
     assert_eq!(parse_integer("-1_000"), Ok(-1000));
     assert_eq!(parse_integer("18446744073709551615"), Ok(u64::MAX));
     assert_eq!(reason(parse_integer::<u8>("1.5")), "it has a fraction");
+    assert!(reason(parse_integer::<u16>("65536")).ends_with("the limit is 65535"));
+    assert!(reason(parse_integer::<i8>("128")).ends_with("the limit is 127"));
     assert_eq!(parse_number("-0.5"), Ok(-0.5));
     assert_eq!(parse_boolean("Yes"), Ok(true));
     assert_eq!(parse_boolean("FALSE"), Ok(false));

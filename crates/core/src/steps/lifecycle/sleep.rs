@@ -28,11 +28,13 @@ impl Declare for Sleep {
         if let Some(length) = parsed.as_ref().ok().filter(|it| !it.is_zero()) {
             return Ok(Self { length: *length });
         }
-        let reason = parsed.as_ref().err().and_then(ParseError::reason);
-        Err(incomplete(
-            format!("`{length}` is not a duration above 0"),
-            reason.unwrap_or("write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`"),
-        ))
+        Err(match parsed.as_ref().err().and_then(ParseError::reason) {
+            Some(reason) => incomplete(format!("`{length}` is not a valid duration"), reason),
+            None => incomplete(
+                format!("`{length}` is not a duration above 0"),
+                "write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`",
+            ),
+        })
     }
 }
 
@@ -52,5 +54,10 @@ mod tests {
     #[test]
     fn zero_is_refused() {
         assert_refused("sleep 0s", "not a duration above 0");
+    }
+
+    #[test]
+    fn too_long_a_sleep_is_not_called_zero() {
+        assert_refused("sleep 9999999999999s", "not a valid duration");
     }
 }
