@@ -357,9 +357,13 @@ pub fn render(records: &[Record], network: Option<&Network>, own: Option<&Path>)
     engine.register_escape_fn(handlebars::no_escape);
     engine.register_helper("ruby", Box::new(literal));
     engine.register_helper("options", Box::new(pairs));
-    engine
-        .render_template(&template, &data)
-        .map_err(|error| failed(error.to_string()))
+    template::render(
+        &engine,
+        &template,
+        &data.into(),
+        &mut template::Budget::default(),
+    )
+    .map_err(|error| failed(error.to_string()))
 }
 
 /// A Vagrantfile that is enough to remove a machine of which nothing but this is known.

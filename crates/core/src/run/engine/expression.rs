@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::wording::commands;
 use banquet_sdk::{Origin, Peer, Peers, Section};
+use banquet_system::outside::template::{self, Budget};
 use handlebars::{Context, Handlebars, RenderErrorReason};
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
@@ -177,12 +178,14 @@ impl Expressions {
 
     /// The text of a step with its expressions replaced. `at` is where it is written.
     pub fn text(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read_step(text, &self.names), at)
+        let template = read_step(text, &self.names);
+        self.render(text, template, at, &mut Budget::default())
     }
 
     /// As [`Self::text`], outside of steps. There, `{{platform}}` belongs to other tools.
     pub fn setting(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read_setting(text, &self.names), at)
+        let template = read_setting(text, &self.names);
+        self.render(text, template, at, &mut Budget::default())
     }
 
     fn render(
@@ -190,6 +193,7 @@ impl Expressions {
         text: &str,
         template: Result<Option<Template>, Wrong>,
         at: Option<&Origin>,
+        budget: &mut Budget,
     ) -> Result<String, Failure> {
         let Some(template) = template.map_err(|wrong| failure(wrong, at))? else {
             return Ok(text.into());
@@ -204,10 +208,19 @@ impl Expressions {
         let ports: Vec<u16> = ports.collect();
         let with_ports = (!ports.is_empty()).then(|| self.make(&ports));
         let made = with_ports.as_ref().unwrap_or_else(|| self.made());
-        made.engine
-            .render_template_with_context(template.source(), &made.facts)
-            .map(|rendered| template.finished(&rendered))
-            .map_err(|error| failure(self.missing(&template, text, error.reason()), at))
+        match template::render(&made.engine, template.source(), &made.facts, budget) {
+            Ok(rendered) => Ok(template.finished(&rendered)),
+            Err(template::Error::Engine(error)) => {
+                Err(failure(self.missing(&template, text, error.reason()), at))
+            }
+            Err(limit) => {
+                let place = at.map(|at| format!("{at}: ")).unwrap_or_default();
+                let message = format!("{place}replace the expressions: {limit}");
+                Err(Failure::new(Cause::Config, message).hint(
+                    "Nest fewer loops, or let the command read the members from the file `$KITCHEN_PEERS_FILE`.",
+                ))
+            }
+        }
     }
 
     /// A command with its expressions replaced. Fails where nothing is left of it, as of a loop over
@@ -235,13 +248,15 @@ impl Expressions {
             texts.extend(text.contains("{{").then(|| (text, pointer.to_owned())));
         });
         let mut values = Value::Object(rendered.values);
+        let mut budget = Budget::default();
         for (text, pointer) in texts {
             let at = section.origin(&pointer);
-            let text = if of_step.origins.values().any(|it| Some(it) == at) {
-                self.text(text, at)?
+            let template = if of_step.origins.values().any(|it| Some(it) == at) {
+                read_step(text, &self.names)
             } else {
-                self.setting(text, at)?
+                read_setting(text, &self.names)
             };
+            let text = self.render(text, template, at, &mut budget)?;
             if let Some(value) = values.pointer_mut(&pointer) {
                 *value = text.into();
             }

@@ -226,3 +226,13 @@ fn port_is_the_address_and_the_port_of_the_member() {
         Ok("[fd00::2]:80")
     );
 }
+
+#[test]
+fn result_that_is_too_large_names_the_limit() {
+    let each = "{{#each peers.role.store}}".repeat(3);
+    let text = format!("{each}{}{}", "x".repeat(2_100_000), "{{/each}}".repeat(3));
+    assert_eq!(
+        fails(&text).0,
+        "replace the expressions: the result has more than 16 MiB, which is the limit"
+    );
+}
