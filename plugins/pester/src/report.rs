@@ -1,14 +1,15 @@
 //! The report of Pester, in the format of NUnit 2.5.
 
 use banquet_sdk::{CaseStatus, Error, Result, TestCase};
-use banquet_sdk_tools::cases::seconds;
-use roxmltree::{Document, Node};
+use banquet_sdk_tools::cases::{parse_xml, seconds};
+use roxmltree::Node;
 
 pub fn cases(text: &str) -> Result<Vec<TestCase>> {
-    let failed = |why: String| Error::action(format!("read the report of Pester: {why}"));
-    let document = Document::parse(text).map_err(|error| failed(error.to_string()))?;
+    let document = parse_xml("the report of Pester", text)?;
     if !document.root_element().has_tag_name("test-results") {
-        return Err(failed("it is not NUnit's XML".into()));
+        return Err(Error::action(
+            "read the report of Pester: it is not NUnit's XML",
+        ));
     }
     Ok(document
         .descendants()

@@ -36,24 +36,26 @@ impl Reports<'_> {
     pub async fn read(&self) -> Result<Vec<TestCase>> {
         let mut all = Vec::new();
         for (index, path) in self.paths.iter().enumerate() {
-            let results = self.one(path).await.map_err(|mut error| {
-                error.key = Some(format!("/junit/{index}"));
+            let text = self.fetch(path).await.map_err(|error| {
                 error.hint("`junit` names a file that the command writes, where it runs.")
-            })?;
-            all.extend(results);
+            });
+            let results = text.and_then(|text| cases::junit(&text));
+            all.extend(results.map_err(|mut error| {
+                error.key = Some(format!("/junit/{index}"));
+                error
+            })?);
         }
         Ok(cases::distinct(all))
     }
 
-    async fn one(&self, path: &str) -> Result<Vec<TestCase>> {
+    async fn fetch(&self, path: &str) -> Result<String> {
         if let Some(directory) = &self.directory {
-            let path = directory.join(path);
-            return cases::junit(&cases::read(&path)?);
+            return cases::read(&directory.join(path));
         }
         let arrival = Scratch::of(self.cx)?;
         let fetched = self.connection.download(&[path], arrival.path()).await;
         fetched.map_err(|error| error.while_doing(format!("fetch the report {path}")))?;
         let name = self.cx.shell().file_name(path);
-        cases::junit(&cases::read(&arrival.path().join(name))?)
+        cases::read(&arrival.path().join(name))
     }
 }

@@ -1,20 +1,21 @@
 //! JUnit's XML, in the forms that test tools write.
 
 use banquet_sdk::{CaseStatus, Error, Result, TestCase};
-use roxmltree::{Document, Node};
+use roxmltree::Node;
 
-use super::{distinct, seconds};
+use super::{distinct, parse_xml, seconds};
 
 /// The cases of a JUnit report: every `testcase`, named by its class and name. Fails where the text
 /// is no XML or has neither `testsuites` nor `testsuite` at its top.
 pub fn junit(text: &str) -> Result<Vec<TestCase>> {
-    let failed = |why: String| Error::action(format!("read the JUnit report: {why}"));
-    let document = Document::parse(text.trim_start_matches(['\u{feff}', ' ', '\n']))
-        .map_err(|error| failed(error.to_string()))?;
+    let text = text.trim_start_matches(['\u{feff}', ' ', '\n']);
+    let document = parse_xml("the JUnit report", text)?;
     let top = document.root_element();
     if !["testsuites", "testsuite"].contains(&top.tag_name().name()) {
         let name = top.tag_name().name();
-        return Err(failed(format!("<{name}> is no <testsuites>")));
+        return Err(Error::action(format!(
+            "read the JUnit report: <{name}> is no <testsuites>"
+        )));
     }
     let cases = top.descendants().filter(|node| is(node, "testcase"));
     let mut cases: Vec<TestCase> = cases.map(case).collect();

@@ -3,6 +3,7 @@
 
 mod junit;
 mod tap;
+mod xml;
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 pub use junit::junit;
 pub use tap::tap;
+pub use xml::parse_xml;
 
 use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
 use encoding_rs::{Encoding, UTF_8};
@@ -58,7 +60,10 @@ pub fn keep(text: &mut String, line: &str) {
 /// What was kept. Fails where it is more than 64 MiB.
 pub fn kept(text: String) -> Result<String> {
     if text.len() as u64 > LARGEST {
-        Err(Error::action("read what the tests printed: it is too long"))
+        Err(Error::action(format!(
+            "read what the tests printed: it has more than {} MiB, which is the limit",
+            LARGEST >> 20
+        )))
     } else {
         Ok(text)
     }
