@@ -6,6 +6,7 @@ use banquet_system::Secrets;
 use serde_json::Value;
 
 use super::limits;
+use super::multisuites::step_count;
 use super::plugins::Plugins;
 use super::steps::{Cast, Reader, Suites};
 use crate::config::{Config, Error, Problem, Problems};
@@ -29,6 +30,7 @@ pub(crate) fn read_single_step(
     let roles = role_commands(cluster);
     let suites = cluster.members.iter().map(|it| it.suite.as_str()).collect();
     let suites = Suites::new(suites, &cluster.members);
+    step_count::check_step(&node, &suites)?;
     let changes_members = |step: &Step| step.form().changes_members();
     let mut reader = Reader {
         sources: &sources,

@@ -1,15 +1,14 @@
 //! Limits on the size of the matrix, checked before it is built.
 //!
-//! Suites and steps are multiplied by the platforms, so a small file can describe more than fits
+//! Suites are multiplied by the platforms, so a small file can describe more than fits
 //! into memory. So can settings: an instance whose suite or platform has its own section gets a
-//! copy of the common one.
+//! copy of the common one. Steps are counted in `multisuites::step_count`.
 
 use std::collections::HashSet;
 
 use banquet_sdk::names;
 
 use super::names::Filter;
-use crate::config::key::BLOCK_KEYS;
 use crate::config::{self, Config, Node, Problem, Span, Value};
 use crate::matrix::model::cluster::Matrix;
 use crate::matrix::sections::levels::Item;
@@ -17,8 +16,6 @@ use crate::matrix::sections::levels::Item;
 pub(super) const MAX_INSTANCES: usize = 200_000;
 /// Pairs of a suite or multisuite and a platform, including those that filters exclude.
 const MAX_COMBINATIONS: usize = 2_000_000;
-/// Steps of all clusters together.
-pub(super) const MAX_STEPS: usize = 1_000_000;
 /// Merged sections of all instances together, as [`estimate_bytes`] counts them.
 const MAX_SETTINGS_BYTES: u64 = 1 << 30;
 /// Approximate memory for one value and its origin, without their text.
@@ -37,14 +34,13 @@ pub(super) fn check(
     suites: &[Item<'_>],
     platforms: &[Item<'_>],
 ) -> Result<(), Problem> {
-    let multisuites: Vec<&Node> = config::tree::multisuites(&config.tree).collect();
     let refuse = |description: String, limit: usize| {
         let span = config.tree.get("platforms").map(|entry| entry.key);
         Err(Problem::error(format!("{description}, and the limit is {limit}"))
             .at(&config.sources, span.unwrap_or_default(), "multiplied by these")
             .help("Check the loops of the template, or split the configuration into several files."))
     };
-    let rows = suites.len() + multisuites.len();
+    let rows = suites.len() + config::tree::multisuites(&config.tree).count();
     let combinations = rows.saturating_mul(platforms.len());
     if combinations > MAX_COMBINATIONS {
         let columns = platforms.len();
@@ -59,13 +55,6 @@ pub(super) fn check(
             format!("the configuration has {instances} instances"),
             MAX_INSTANCES,
         );
-    }
-    let steps = multisuites
-        .iter()
-        .map(|node| count_steps(node).saturating_mul(accepted_platforms(node, platforms).len()))
-        .fold(0, usize::saturating_add);
-    if steps > MAX_STEPS {
-        return refuse(format!("the clusters have {steps} steps in all"), MAX_STEPS);
     }
     let Some(span) = oversized_suite else {
         return Ok(());
@@ -118,7 +107,7 @@ fn measure_instances(
 }
 
 /// Estimates the bytes of `node` in a section, which stores the path of every value.
-fn estimate_bytes(node: &Node, path_bytes: u64) -> u64 {
+pub(super) fn estimate_bytes(node: &Node, path_bytes: u64) -> u64 {
     let content = match &node.value {
         Value::Scalar(_) => node.as_str().map_or(0, str::len) as u64,
         Value::List(list) => list
@@ -155,17 +144,6 @@ pub(super) fn check_names(matrix: &Matrix, config: &Config) -> Option<Problem> {
 fn accepted_platforms<'a>(node: &Node, platforms: &'a [Item<'a>]) -> Vec<&'a Item<'a>> {
     let accepted = |filter: Filter| platforms.iter().filter(|it| filter.lets(it.name)).collect();
     Filter::of(node).map(accepted).unwrap_or_default()
-}
-
-fn count_steps(node: &Node) -> usize {
-    match node.as_list() {
-        Some(steps) => steps.len() + steps.iter().map(count_steps).sum::<usize>(),
-        None => BLOCK_KEYS
-            .iter()
-            .filter_map(|key| node.get(key))
-            .map(count_steps)
-            .sum(),
-    }
 }
 
 #[cfg(test)]
@@ -225,15 +203,6 @@ mod tests {
     fn excluded_instances_do_not_count() {
         let matrix = build(&list("s", 500, ", includes: [p7]"), 500, "").unwrap();
         assert_eq!(matrix.instances.len(), 500);
-    }
-
-    #[test]
-    fn steps_in_blocks_count_once_for_each_platform() {
-        let block = format!("{{concurrent: [{}]}}", "verify s0, ".repeat(1000));
-        assert_eq!(
-            build("[{name: s0}]", 1000, &block).err().unwrap(),
-            "the clusters have 1001000 steps in all, and the limit is 1000000"
-        );
     }
 
     #[test]

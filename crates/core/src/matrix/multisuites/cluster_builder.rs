@@ -13,10 +13,10 @@ use super::multisuite::Multisuite;
 use crate::config::{Problem, Problems, Sources, Span, section};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
-use crate::matrix::model::step::{StepNode, each};
+use crate::matrix::model::step::StepNode;
 use crate::matrix::names::{joined, name_span};
 use crate::matrix::sections::levels::Item;
-use crate::matrix::size::{MAX_INSTANCES, MAX_STEPS};
+use crate::matrix::size::MAX_INSTANCES;
 use crate::matrix::steps::{Cast, Parsed};
 
 /// Adds the clusters to `matrix`, and their members in place of the `originals`. In `multisuites`,
@@ -40,12 +40,14 @@ pub(super) fn add_clusters(
         owned: HashMap::new(),
         copied: HashSet::new(),
         copy_count: 0,
-        inherited_count: 0,
+        last_platform: None,
         sources,
         problems,
     };
     let mut built: HashMap<(usize, usize), Arc<Cluster>> = HashMap::new();
     'all: for multisuite in multisuites {
+        let mut names = platforms.iter().map(|platform| platform.name);
+        builder.last_platform = names.rfind(|name| multisuite.filter.lets(name));
         for (column, platform) in platforms.iter().enumerate() {
             let parent = multisuite.parent.map(|parent| built.get(&(parent, column)));
             if matches!(parent, Some(None)) || !multisuite.filter.lets(platform.name) {
@@ -140,8 +142,8 @@ struct Builder<'a> {
     owned: HashMap<usize, Arc<Instance>>,
     copied: HashSet<usize>,
     copy_count: usize,
-    /// The number of steps that clusters have inherited.
-    inherited_count: usize,
+    /// Of the multisuite whose clusters are being built.
+    last_platform: Option<&'a str>,
     sources: &'a Sources,
     problems: &'a mut Problems,
 }
@@ -167,9 +169,6 @@ impl Builder<'_> {
         members.extend(self.common.get(platform).into_iter().flatten());
         let own_steps = self.steps(multisuite, platform, &members)?;
         let mut steps = parent.map_or(Vec::new(), |it| inherited_steps(it).to_vec());
-        for node in &steps {
-            each(node, &mut |_| self.inherited_count += 1);
-        }
         steps.extend(own_steps);
         for (suite, span) in absent {
             self.absent(suite, platform, multisuite, span);
@@ -221,15 +220,12 @@ impl Builder<'_> {
         remaining.collect()
     }
 
-    /// Copies and inherited steps multiply beyond what was counted before the matrix was built.
+    /// Copies multiply beyond what was counted before the matrix was built.
     fn exceeded_limit(&self, multisuite: &Multisuite<'_>) -> Option<Problem> {
-        let message = if self.copy_count > MAX_INSTANCES {
-            format!("the clusters have more than {MAX_INSTANCES} copies of suites")
-        } else if self.inherited_count > MAX_STEPS {
-            format!("the clusters inherit more than {MAX_STEPS} steps")
-        } else {
+        if self.copy_count <= MAX_INSTANCES {
             return None;
-        };
+        }
+        let message = format!("the clusters have more than {MAX_INSTANCES} copies of suites");
         let span = name_span(multisuite.node);
         Some(
             Problem::error(message)
@@ -252,6 +248,7 @@ impl Builder<'_> {
             &multisuite.roles,
         );
         cast.changes_members |= multisuite.changes_members;
+        cast.is_last = self.last_platform == Some(platform);
         let steps = Parsed::resolve_all(&multisuite.steps, &mut cast);
         self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)

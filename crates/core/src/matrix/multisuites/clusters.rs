@@ -6,6 +6,7 @@ use super::cluster_builder::add_clusters;
 use super::extends::parents_first;
 use super::membership::SuiteNames;
 use super::multisuite::{Multisuite, read};
+use super::step_count;
 use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Sources};
 use crate::matrix::limits;
 use crate::matrix::model::cluster::{Cluster, Matrix};
@@ -34,10 +35,15 @@ pub fn add(
     let names: Vec<&str> = platforms.iter().map(|platform| platform.name).collect();
     let all = suites.iter().map(|suite| suite.name).collect();
     let whom = Suites::new(all, &matrix.instances);
+    let order = parents_first(list, sources, problems);
+    if let Err(problem) = step_count::check_multisuites(list, &order, &whom, &names, sources) {
+        problems.push(problem);
+        return;
+    }
     let (faults, mut refusals) = (Reader::own_faults(config, problems), Vec::new());
     let mut multisuites: Vec<Multisuite<'_>> = Vec::new();
     let mut by_position: HashMap<usize, usize> = HashMap::new();
-    for (position, parent) in parents_first(list, sources, problems) {
+    for (position, parent) in order {
         let parent = match parent.map(|it| by_position.get(&it)) {
             // The parent has its own error.
             Some(None) => continue,

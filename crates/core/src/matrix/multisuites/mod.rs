@@ -11,3 +11,4 @@ mod membership;
 #[cfg(test)]
 mod membership_tests;
 pub(super) mod multisuite;
+pub(super) mod step_count;

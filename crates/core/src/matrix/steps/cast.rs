@@ -23,6 +23,8 @@ pub struct Cast<'a> {
     pub problems: Vec<Problem>,
     /// Whether steps create or destroy members. Then a pattern means those that exist at its step.
     pub(crate) changes_members: bool,
+    /// Whether no other cluster follows, so that this one can take the steps without copying them.
+    pub(crate) is_last: bool,
 }
 
 impl<'a> Cast<'a> {
@@ -37,6 +39,7 @@ impl<'a> Cast<'a> {
             roles,
             suites: members.iter().map(|it| it.suite.as_str()).collect(),
             changes_members: members.iter().any(|member| member.comes_or_goes()),
+            is_last: false,
             members,
             wrong: Vec::new(),
             problems: Vec::new(),
@@ -90,13 +93,18 @@ impl Cast<'_> {
             .filter(|it| suites.contains(&it.suite))
         {
             self.problems.extend(candidate.problems.iter().cloned());
-            steps.extend(candidate.step.as_deref());
+            let mut step = candidate.step.borrow_mut();
+            steps.extend(if self.is_last {
+                step.take()
+            } else {
+                step.clone()
+            });
         }
         let is_batch = group
             .candidates
             .iter()
             .any(|it| it.is_batch && suites.contains(&it.suite));
-        into_block(&steps, shared, is_batch)
+        into_block(steps, shared, is_batch)
     }
 
     pub(crate) fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {

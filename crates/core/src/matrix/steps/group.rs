@@ -1,6 +1,8 @@
 //! A step that names several members, a pattern or a role. It becomes a concurrent block with one
 //! step for each member.
 
+use std::cell::RefCell;
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use crate::config::{Problem, Span};
@@ -15,14 +17,21 @@ pub(super) struct Group {
     pub span: Span,
     /// `create` and `destroy` need their members in the plan, so they do not choose at run time.
     pub can_choose: bool,
-    /// Suites that become members because a pattern or a role matches them, with their platforms.
-    pub recruits: Vec<(String, String)>,
+    /// Suites that become members because a pattern or a role matches them.
+    pub recruits: Vec<Arc<Recruit>>,
     pub candidates: Vec<Candidate>,
+}
+
+/// A suite, and the platforms on which it exists.
+pub(super) struct Recruit {
+    pub suite: String,
+    pub platforms: HashSet<String>,
 }
 
 pub(super) struct Candidate {
     pub suite: String,
-    pub step: Option<Arc<Step>>,
+    /// The last cluster takes it.
+    pub step: RefCell<Option<Arc<Step>>>,
     /// Whether its plugin runs once for all members of the step.
     pub is_batch: bool,
     /// Reported only if the suite is a member: a pattern may also match suites of other clusters.
@@ -31,7 +40,7 @@ pub(super) struct Candidate {
 
 /// The block for `steps`, which all come from one line. `None` if there are no steps.
 pub(super) fn into_block(
-    steps: &[&Step],
+    steps: Vec<Arc<Step>>,
     mut group: StepGroup,
     is_batch: bool,
 ) -> Option<StepNode> {
@@ -46,8 +55,9 @@ pub(super) fn into_block(
         options.retry_wait = first.options.retry_wait;
         options.allow_failure = first.options.allow_failure;
     }
-    let children = steps.iter().map(|step| {
-        let mut step = Step::clone(step);
+    let origin = first.origin.clone();
+    let children = steps.into_iter().map(|mut shared| {
+        let step = Arc::make_mut(&mut shared);
         let suite = step.suite.as_deref().unwrap_or_default();
         step.options.name = group.name.as_ref().map(|name| format!("{name}: {suite}"));
         step.options.group = Some(group.clone());
@@ -58,12 +68,12 @@ pub(super) fn into_block(
         if options.limit.is_some() {
             (step.options.timeout, step.options.limit) = (None, None);
         }
-        StepNode::Step(Arc::new(step))
+        StepNode::Step(shared)
     });
     let block = Block::concurrent(children.collect());
     Some(StepNode::Block(Arc::new(Block {
         options,
-        origin: first.origin.clone(),
+        origin,
         ..block
     })))
 }

@@ -5,11 +5,10 @@ use std::collections::HashSet;
 use super::Reader;
 use super::form::{Form, Sides, Syntax};
 use super::group::{Candidate, Group};
-use super::names::{meant, plain, share};
+use super::names::{plain, share};
 use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
 use crate::config::{Map, Node, Span, nearest};
-use crate::matrix::Instance;
 use crate::matrix::model::step::Step;
 use crate::matrix::names::filter;
 
@@ -31,16 +30,16 @@ impl Reader<'_> {
         let can_choose = !form.changes_members();
         let names = self.member_names(word, members, span, can_choose)?;
         let adds_members = form.adds_member || form.provisions;
-        let instances: Vec<&Instance> = self.suites.instances.iter().map(AsRef::as_ref).collect();
         let (mut suites, mut recruits) = (Vec::new(), Vec::new());
         for name in &names {
             let is_open = self.is_chosen_later(name) || name == "all";
-            let matched = meant(if is_open { "*" } else { name }, &instances);
+            let matched = self.suites.meant(if is_open { "*" } else { name });
             if adds_members && !is_open {
-                let matched = matched
-                    .iter()
-                    .flat_map(|suite| &self.suites.by_suite[suite]);
-                recruits.extend(matched.map(|it| (it.suite.clone(), it.platform.clone())));
+                recruits.extend(
+                    matched
+                        .iter()
+                        .map(|suite| self.suites.recruits[suite].clone()),
+                );
             }
             suites.extend(matched);
         }
@@ -123,7 +122,7 @@ impl Reader<'_> {
         let mut instances = self.suites.by_suite.get(suite).into_iter().flatten();
         instances.any(|it| {
             self.plugins
-                .takes_batches(kind, &it.for_step(step).plugin(kind).name)
+                .takes_batches(kind, &it.seen_by(Some(step)).plugin(kind).name)
         })
     }
 
@@ -145,7 +144,7 @@ impl Reader<'_> {
             is_batch: step
                 .as_ref()
                 .is_some_and(|step| self.runs_as_batch(step, suite)),
-            step,
+            step: step.into(),
             problems: std::mem::replace(&mut self.problems.list, earlier),
         }
     }

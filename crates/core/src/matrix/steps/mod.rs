@@ -29,6 +29,7 @@ use crate::matrix::model::own_fault::OwnFault;
 use crate::matrix::model::time_limit::TimeLimit;
 use crate::matrix::values::fields::Incomplete;
 use form::Form;
+use group::Recruit;
 
 pub use cast::Cast;
 pub use options::OPTIONS;
@@ -42,8 +43,11 @@ pub struct Suites<'a> {
     pub names: Vec<&'a str>,
     known: HashSet<&'a str>,
     roles: HashSet<&'a str>,
-    pub instances: &'a [Arc<Instance>],
+    /// One instance of each suite, and further ones only if their roles differ.
+    pub distinct: Vec<&'a Instance>,
     by_suite: HashMap<&'a str, Vec<&'a Instance>>,
+    by_place: HashMap<(&'a str, &'a str), &'a Instance>,
+    recruits: HashMap<&'a str, Arc<Recruit>>,
 }
 
 impl<'a> Suites<'a> {
@@ -53,14 +57,50 @@ impl<'a> Suites<'a> {
         for instance in instances {
             by_suite.entry(&instance.suite).or_default().push(instance);
         }
-        let roles = instances.iter().flat_map(|it| &it.roles);
+        let instances = instances.iter().map(AsRef::as_ref);
+        let mut seen = HashSet::new();
+        let is_new = |instance: &&'a Instance| seen.insert((&instance.suite, &instance.roles));
+        let distinct: Vec<&Instance> = instances.clone().filter(is_new).collect();
+        let roles = distinct.iter().flat_map(|instance| &instance.roles);
+        let recruits = by_suite.iter().map(|(suite, instances)| {
+            let platforms = instances.iter().map(|instance| instance.platform.clone());
+            let recruit = Recruit {
+                suite: (*suite).to_owned(),
+                platforms: platforms.collect(),
+            };
+            (*suite, Arc::new(recruit))
+        });
         Self {
             known: names.iter().copied().collect(),
             roles: roles.map(String::as_str).collect(),
-            instances,
+            by_place: instances
+                .map(|instance| ((&*instance.suite, &*instance.platform), instance))
+                .collect(),
+            recruits: recruits.collect(),
+            distinct,
             by_suite,
             names,
         }
+    }
+
+    pub(in crate::matrix) fn instance(
+        &self,
+        suite: &'a str,
+        platform: &'a str,
+    ) -> Option<&'a Instance> {
+        self.by_place.get(&(suite, platform)).copied()
+    }
+
+    /// The suites that `name` means, on any platform.
+    pub(crate) fn meant(&self, name: &str) -> Vec<&'a str> {
+        match self.by_suite.get_key_value(name) {
+            Some((suite, _)) => vec![*suite],
+            None => names::meant(name, &self.distinct),
+        }
+    }
+
+    pub(in crate::matrix) fn is_suite(&self, name: &str) -> bool {
+        self.known.contains(name)
     }
 
     /// Whether `name` is a suite, or a role of one.

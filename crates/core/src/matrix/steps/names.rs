@@ -59,21 +59,30 @@ pub(crate) fn is_pattern(name: &str) -> bool {
     name.contains(['*', '?'])
 }
 
+/// After a mismatch only the last `*` takes another letter, so the time is at most the product of the lengths.
 fn matches(pattern: &str, name: &str) -> bool {
-    let mut letters = pattern.chars();
-    match letters.next() {
-        None => name.is_empty(),
-        Some('*') => name
-            .char_indices()
-            .map(|(at, _)| at)
-            .chain([name.len()])
-            .any(|at| matches(letters.as_str(), &name[at..])),
-        Some(wanted) => {
-            let mut rest = name.chars();
-            rest.next()
-                .is_some_and(|letter| wanted == '?' || wanted == letter)
-                && matches(letters.as_str(), rest.as_str())
+    let mut wanted = pattern.chars();
+    let mut letters = name.chars();
+    let mut after_star = None;
+    loop {
+        let next = wanted.next();
+        if next == Some('*') {
+            after_star = Some((wanted.clone(), letters.clone()));
+            continue;
         }
+        match (next, letters.next()) {
+            (None, None) => return true,
+            (Some(next), Some(letter)) if next == '?' || next == letter => continue,
+            _ => {}
+        }
+        let Some((rest_of_pattern, rest_of_name)) = &mut after_star else {
+            return false;
+        };
+        if rest_of_name.next().is_none() {
+            return false;
+        }
+        wanted = rest_of_pattern.clone();
+        letters = rest_of_name.clone();
     }
 }
 
@@ -101,6 +110,10 @@ mod tests {
             ("web?", "web", false),
             ("*a*b", "xxabab", true),
             ("web", "web1", false),
+            ("*ü?", "grün", true),
+            (&("*".repeat(40) + "x"), &"a".repeat(60), false),
+            (&("*a".repeat(40) + "x"), &"a".repeat(60), false),
+            (&"*a".repeat(40), &"a".repeat(60), true),
         ] {
             assert_eq!(matches(pattern, name), expected, "{pattern} {name}");
         }

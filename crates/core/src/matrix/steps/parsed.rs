@@ -164,7 +164,7 @@ impl Parsed {
     pub(crate) fn exclude_recruits(&mut self, is_taken: &impl Fn(&str) -> bool) {
         match &mut self.body {
             Body::Step(..) => {}
-            Body::Group(group) => group.recruits.retain(|(suite, _)| !is_taken(suite)),
+            Body::Group(group) => group.recruits.retain(|recruit| !is_taken(&recruit.suite)),
             Body::Block { content, .. } => {
                 for child in &mut content.children {
                     child.exclude_recruits(is_taken);
@@ -188,10 +188,15 @@ impl Parsed {
                 return;
             }
             Body::Group(group) => {
-                let recruits = group.recruits.iter();
-                let recruits = recruits.filter(|(_, own)| platform.is_none_or(|it| it == own));
-                let recruits = recruits.filter(|_| with_recruits).map(|(suite, _)| suite);
-                let names = recruits.chain(&group.names);
+                let recruits = if with_recruits {
+                    &group.recruits[..]
+                } else {
+                    &[]
+                };
+                let recruits = recruits.iter().filter(|recruit| {
+                    platform.is_none_or(|platform| recruit.platforms.contains(platform))
+                });
+                let names = recruits.map(|recruit| &recruit.suite).chain(&group.names);
                 into.extend(names.map(|name| (name.as_str(), group.span)));
                 return;
             }

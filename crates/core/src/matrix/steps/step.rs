@@ -1,6 +1,8 @@
 //! A single step.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+use banquet_sdk::Section;
 
 use super::super::Instance;
 use super::super::names::filter;
@@ -154,13 +156,22 @@ impl Reader<'_> {
             },
             rolling: self.rolling,
             origin: self.sources.origin(span),
-            overrides: Arc::new(section(&settings, self.sources)),
+            overrides: self.overrides(&settings),
             ..Step::new(text, action)
         };
         Some(Parsed {
             filter,
             body: Body::Step(Arc::new(step), span, None),
         })
+    }
+
+    /// Most steps have no settings, and share one empty section.
+    fn overrides(&self, settings: &Map) -> Arc<Section> {
+        static EMPTY: LazyLock<Arc<Section>> = LazyLock::new(Arc::default);
+        if settings.is_empty() {
+            return EMPTY.clone();
+        }
+        Arc::new(section(settings, self.sources))
     }
 
     /// A block, or a step that is the key of a map, with options beside it.

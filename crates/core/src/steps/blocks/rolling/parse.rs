@@ -7,7 +7,7 @@ use regex::{Captures, Regex};
 
 use super::rules::{Rolling, Rollout};
 use crate::config::{Map, Node, Span, Value};
-use crate::matrix::steps::names::{is_pattern, meant};
+use crate::matrix::steps::names::is_pattern;
 use crate::step::*;
 use crate::steps::blocks::sequence::Sequence;
 
@@ -68,28 +68,24 @@ impl Reader<'_> {
         let word = step.map(|it| it.0);
         let names = self.member_names(word.unwrap_or("rolling"), name, span, false)?;
         let rules = self.rollout(inner, span)?;
-        let instances: Vec<_> = self.suites.instances.iter().map(AsRef::as_ref).collect();
         let (mut turns, mut back, problems) = (Vec::new(), Vec::new(), self.problems.list.len());
         let mut seen = HashSet::new();
-        let suites = names.iter().flat_map(|name| meant(name, &instances));
+        let known = self.suites;
+        let suites = names.iter().flat_map(|name| known.meant(name));
         for suite in suites.filter(|suite| seen.insert(*suite)) {
             let steps = self.turn(word, suite, inner, span)?;
             turns.push((suite.into(), self.named(suite.into(), steps, span)));
             if inner.contains_key("back") {
                 let steps = self.for_member("back", suite, inner)?;
-                back.insert(
-                    0,
-                    (
-                        suite.into(),
-                        self.named(format!("back {suite}"), steps, span),
-                    ),
-                );
+                let name = format!("back {suite}");
+                back.push((suite.into(), self.named(name, steps, span)));
             }
             // Each member has the same problems.
             if word.is_none() && self.problems.list.len() > problems {
                 self.problems.list.dedup_by(|a, b| a.message == b.message);
             }
         }
+        back.reverse();
         if turns.is_empty() && is_pattern(name) {
             return self.report(
                 format!("`{name}` matches no suite"),
@@ -282,7 +278,7 @@ fn into_content(
     );
     let (suites, children) = turns.into_iter().chain(back).unzip();
     let mut content = Content::new(children, move |content, cast| {
-        let members = cast.all_meant(&names, span);
+        let members: HashSet<String> = cast.all_meant(&names, span).into_iter().collect();
         if rules.min_in_service >= members.len().max(1) {
             let message = format!(
                 "`min_in_service` is {}, of {} members: no turn could begin",
