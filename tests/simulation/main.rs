@@ -16,6 +16,7 @@ mod faults;
 mod harness;
 mod health;
 mod lifecycle;
+mod limits;
 mod members;
 mod observers;
 mod partial_runs;

@@ -4,9 +4,6 @@ use std::sync::{Mutex, PoisonError};
 
 use banquet_sdk::{Changes, Line, Output, Stream, async_trait};
 
-/// A message names so many changes, and counts the others.
-const MOST_NAMED: usize = 100;
-
 /// Hands lines on, except for what follows a mark in standard output.
 ///
 /// Each change has its own mark, because a background process of the script can print between two of them.
@@ -33,13 +30,7 @@ impl<'a> Sieve<'a> {
         match changes.unwrap_or_else(PoisonError::into_inner) {
             None => Changes::Unknown,
             Some(changes) if changes.is_empty() => Changes::Unchanged,
-            Some(mut changes) => {
-                if changes.len() > MOST_NAMED {
-                    let others = changes.split_off(MOST_NAMED);
-                    changes.push(format!("and {} more", others.len()));
-                }
-                Changes::Changed(changes)
-            }
+            Some(changes) => Changes::Changed(changes),
         }
     }
 
@@ -104,14 +95,6 @@ mod tests {
             sift(&["aMARK", "MARKx", "b"]).await,
             ("a\nb\n".into(), one("x"))
         );
-    }
-
-    #[tokio::test]
-    async fn many_changes_are_counted() {
-        let mut expected = vec!["x".to_owned(); MOST_NAMED];
-        expected.push("and 5 more".into());
-        let (_, changes) = sift(&["MARKx"; MOST_NAMED + 5]).await;
-        assert_eq!(changes, Changes::Changed(expected));
     }
 
     #[tokio::test]

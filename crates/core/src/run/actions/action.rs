@@ -172,7 +172,7 @@ async fn hooked(
             attempt,
             &job.run.id,
             ended,
-            |text| job.run.sink.secrets.mask(text).into_owned(),
+            |text| job.run.sink.masked(text),
         ),
     };
     member.is_being_destroyed.store(false, Ordering::Relaxed);

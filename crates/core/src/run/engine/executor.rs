@@ -436,11 +436,10 @@ impl<'a> Executor<'a> {
     /// Notes how a step ended, for `--resume`. A step that ran in part has not passed by that, and
     /// what was known of it before still holds.
     fn note(&self, number: usize, node: &StepNode, outcome: &Outcome) -> Result<(), Failure> {
-        let secrets = &self.job.run.sink.secrets;
         let error = match outcome {
             _ if self.job.task.is_single_step => return Ok(()),
             Outcome::Partly(_) => return Ok(()),
-            Outcome::Failed(failure) => Some(secrets.mask(&failure.message).into_owned()),
+            Outcome::Failed(failure) => Some(self.job.run.sink.masked(&failure.message)),
             _ => None,
         };
         let cluster = self.job.task.cluster.as_ref();

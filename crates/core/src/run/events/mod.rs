@@ -3,5 +3,6 @@
 pub(crate) mod described;
 pub(crate) mod local_secrets;
 pub(crate) mod secrets;
+mod shorten;
 pub(crate) mod sink;
 pub(crate) mod summary;

@@ -1,4 +1,4 @@
-//! The one way out for events: in order, with back-pressure, secrets masked.
+//! The one way out for events: in order, with back-pressure, secrets masked and long texts shortened.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,6 +9,7 @@ use banquet_system::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
 
+use super::shorten::{MESSAGE_BYTES, NAME_BYTES, shorten, shorten_list};
 use crate::event::{Event, EventKind, Failure, Outcome, Place};
 use crate::matrix::WeakPass;
 use crate::run::engine::scope::Scope;
@@ -79,12 +80,13 @@ impl Sink {
         }
     }
 
-    /// Masks all text that a configuration, a tool or a machine had a part in; names of subjects and
+    /// Masks and shortens all text that a configuration, a tool or a machine had a part in; names of subjects and
     /// instances, by which events belong together, are none.
     fn mask(&self, kind: &mut EventKind) {
         match kind {
-            EventKind::Printed { text, .. }
-            | EventKind::Collected { path: text, .. }
+            // A long line has been split already.
+            EventKind::Printed { text, .. } => self.mask_within(text, usize::MAX),
+            EventKind::Collected { path: text, .. }
             | EventKind::ApprovalRequested { question: text, .. }
             | EventKind::Warned { message: text, .. } => {
                 self.mask_text(text);
@@ -102,17 +104,18 @@ impl Sink {
             }
             EventKind::StepStarted { title, .. } => self.mask_text(title),
             EventKind::HeartbeatSampled { samples, .. } => {
-                let errors = samples.iter_mut().filter_map(|it| it.error.as_mut());
-                self.mask_all(errors);
+                for error in samples.iter_mut().flat_map(|sample| &mut sample.error) {
+                    self.mask_within(error, NAME_BYTES);
+                }
             }
             EventKind::HeartbeatFinished { summary, .. } => {
                 for outage in &mut summary.outages {
-                    self.mask_text(&mut outage.error);
+                    self.mask_within(&mut outage.error, NAME_BYTES);
                     self.mask_all(&mut outage.follows);
                 }
             }
             EventKind::TestFinished { case, .. } => {
-                self.mask_text(&mut case.name);
+                self.mask_within(&mut case.name, NAME_BYTES);
                 self.mask_all(&mut case.message);
             }
             EventKind::StepRetried {
@@ -167,12 +170,25 @@ impl Sink {
     pub(crate) fn mask_failure(&self, failure: &mut Failure) {
         self.mask_text(&mut failure.message);
         self.mask_all(&mut failure.hints);
+        shorten_list(&mut failure.hints);
+    }
+
+    /// `text` as an event would have it: masked, and shortened if it is long.
+    pub(crate) fn masked(&self, text: &str) -> String {
+        let mut text = text.to_owned();
+        self.mask_text(&mut text);
+        text
     }
 
     fn mask_text(&self, text: &mut String) {
+        self.mask_within(text, MESSAGE_BYTES);
+    }
+
+    fn mask_within(&self, text: &mut String, limit: usize) {
         if let std::borrow::Cow::Owned(masked) = self.secrets.mask(text) {
             *text = masked;
         }
+        shorten(text, limit);
     }
 }
 
