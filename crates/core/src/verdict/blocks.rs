@@ -38,25 +38,23 @@ pub(super) fn done_again(parts: &[Part]) -> HashMap<usize, usize> {
         Ended::Allowed | Ended::Stopped | Ended::Skipped if was_cut(it) => 0,
         _ => 1,
     };
+    let repeated: Vec<&Part> = parts.iter().filter(|part| around.have(part)).collect();
     let mut counts: HashMap<_, &Part> = HashMap::new();
-    let mut replaced = HashMap::new();
-    for part in parts.iter().filter(|part| around.have(part)) {
-        let step = (&part.step, &part.instance, &part.title);
-        match counts.get(&step) {
-            Some(earlier) if weight(earlier) > weight(part) && !attempts.have(part) => {
-                replaced.insert(part.number, earlier.number);
-            }
-            _ => replaced.extend(counts.insert(step, part).map(|it| (it.number, part.number))),
+    for &part in &repeated {
+        let earlier = counts.entry(identity(part)).or_insert(part);
+        if weight(earlier) <= weight(part) || attempts.have(part) {
+            *earlier = part;
         }
     }
-    let last = |part: &usize| {
-        let mut last = *part;
-        while let Some(next) = replaced.get(&last) {
-            last = *next;
-        }
-        last
-    };
-    replaced.keys().map(|part| (*part, last(part))).collect()
+    let replaced = repeated
+        .into_iter()
+        .map(|part| (part.number, counts[&identity(part)].number));
+    replaced.filter(|(part, later)| part != later).collect()
+}
+
+/// What all rounds and attempts of a step have in common.
+fn identity(part: &Part) -> (&[usize], Option<&str>, &str) {
+    (&part.step, part.instance.as_deref(), &part.title)
 }
 
 /// Whether something else ended it before it came to its end.

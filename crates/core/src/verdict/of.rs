@@ -147,16 +147,17 @@ fn not_run(subject: &progress::Subject, parts: &[Part]) -> Vec<Part> {
     let whole = subject.command == "test";
     let items: HashSet<&str> = subject.items.iter().map(String::as_str).collect();
     // The steps of `back` are not missing from a `rolling` that has passed.
-    let rolled: Vec<_> = parts
+    let rolled: HashSet<&[usize]> = parts
         .iter()
         .filter(|it| it.result == Ended::Passed)
         .filter(|it| Form::named(&it.action).is_some_and(|form| form.has_optional_steps))
+        .map(|part| &part.step[..])
         .collect();
     let rest = subject.planned.iter().filter(|planned| {
         items.contains(planned.step[0].to_string().as_str())
             && (whole || planned.step.len() == 1 || planned.action == subject.command)
             && !reached.contains(&planned.step[..])
-            && !rolled.iter().any(|it| planned.step.starts_with(&it.step))
+            && !(0..=planned.step.len()).any(|depth| rolled.contains(&planned.step[..depth]))
     });
     let number = parts.iter().map(|part| part.number + 1).max().unwrap_or(0);
     let blocks: HashSet<&[usize]> = subject
@@ -245,7 +246,7 @@ fn tests(all: &[progress::Test]) -> Vec<Test> {
         let (index, time) = *known
             .entry((key, *equal))
             .or_insert((tests.len(), test.time));
-        let Some(old) = tests.get(index) else {
+        let Some(old) = tests.get_mut(index) else {
             tests.push(new);
             continue;
         };
@@ -254,7 +255,7 @@ fn tests(all: &[progress::Test]) -> Vec<Test> {
                 continue;
             }
         } else {
-            new.retried.clone_from(&old.retried);
+            new.retried = std::mem::take(&mut old.retried);
             if old.result == Ended::Failed {
                 let message = old.message.clone();
                 new.retried.push(message.unwrap_or_else(|| "failed".into()));

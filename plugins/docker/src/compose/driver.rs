@@ -12,12 +12,13 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Network, Orphan, Peers,
     PluginInfo, Relay, RelayPlace, Result, Routes, Services, State, Status,
 };
-use banquet_stack::compose::{NAME, Program, Project};
+use banquet_stack::compose::{NAME, Program, Project, Service};
 
 use super::isolation::container_name;
 use super::monitor::ServiceMonitor;
 use super::mounts::file_helper::FileHelper;
 use super::mounts::{sharing, workstation};
+use super::outlines::Outlines;
 use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::Stack;
@@ -36,14 +37,18 @@ use crate::power::refusals::refuse_network_mode;
 pub struct Compose {
     pub(super) docker: Docker,
     pub(super) clusters: Clusters,
+    outlines: Outlines,
 }
 
 impl Compose {
     /// A driver that shares the connections of `docker`, whose transport reaches the services.
     pub fn new(mut docker: Docker) -> Self {
         docker.reads_only_socket = true;
-        let clusters = Clusters::default();
-        Self { docker, clusters }
+        Self {
+            docker,
+            clusters: Clusters::default(),
+            outlines: Outlines::default(),
+        }
     }
 
     pub(super) async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
@@ -117,13 +122,13 @@ impl Driver for Compose {
         let service = policy
             .options
             .has_private_mounts
-            .then(|| settings.service(cx).ok())
+            .then(|| self.outlines.find_service(cx))
             .flatten();
         service.map_or(Ok(()), |it| sharing::check_service(&policy, &it))
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
-        let read = |it: Settings| Ok((it.policy(cx)?, it.outline(cx)?));
+        let read = |it: Settings| Ok((it.policy(cx)?, self.outlines.get(cx)?));
         let Ok((policy, outline)) = cx.config().and_then(read) else {
             return Vec::new();
         };
@@ -230,9 +235,9 @@ impl Driver for Compose {
     }
 
     fn lacks(&self, cx: &Context, feature: Feature<'_>) -> Option<Error> {
-        let service = || cx.config::<Settings>().and_then(|it| it.service(cx)).ok();
+        let service = || self.outlines.find_service(cx);
         let refusal = match feature {
-            Feature::Inside(fault) => return lacks_inside(cx, fault),
+            Feature::Inside(fault) => return lacks_inside(cx, service()?, fault),
             Feature::Power(switch) => service()?
                 .network_mode
                 .and_then(|mode| refuse_network_mode(&mode, switch)),
@@ -350,9 +355,8 @@ impl Monitoring for Compose {
     }
 }
 
-fn lacks_inside(cx: &Context, fault: &InsideFault) -> Option<Error> {
+fn lacks_inside(cx: &Context, service: Service, fault: &InsideFault) -> Option<Error> {
     let settings: Settings = cx.config().ok()?;
-    let service = settings.service(cx).ok()?;
     match fault {
         InsideFault::Signal => service.shares_host_processes.then(|| {
             Error::unsupported("the service shares the processes of its host")

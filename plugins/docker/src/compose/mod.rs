@@ -16,6 +16,7 @@ mod member;
 mod monitor;
 mod mounts;
 mod names;
+mod outlines;
 mod output;
 mod own_project;
 mod power_control;
