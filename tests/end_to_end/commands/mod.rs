@@ -5,6 +5,7 @@ pub(crate) mod compat;
 #[cfg(target_os = "linux")]
 mod cost;
 pub(crate) mod debug;
+mod explore_files;
 pub(crate) mod handover;
 pub(crate) mod hello;
 pub(crate) mod messages;

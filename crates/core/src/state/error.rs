@@ -107,6 +107,11 @@ impl Error {
         }
     }
 
+    /// Adds `path` to the error of a write, for callers that return [`io::Error`].
+    pub(crate) fn name_written(path: &Path, source: io::Error) -> io::Error {
+        io::Error::new(source.kind(), Self::unwritable(path, source))
+    }
+
     /// Whether a disk has no room left.
     pub fn is_full(&self) -> bool {
         matches!(self, Self::Unwritable { source, .. }

@@ -15,6 +15,7 @@ use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict,
 use crate::explore::results::{Exploration, Finding};
 use crate::explore::stack::Stack;
 use crate::record::{Keep, Runs, Writer, late_secrets};
+use crate::state;
 use crate::timeline::{Entry, Timeline};
 use crate::verdict::Verdict;
 use crate::verdict::progress::Progress;
@@ -48,8 +49,9 @@ impl Record {
             runs.directory().join(id.as_str()),
             format!("{}{suffix}", cluster.name),
         );
+        let writer = runs.begin(id, version, Timestamp::now(), keep);
         let mut record = Self {
-            writer: runs.begin(id, version, Timestamp::now(), keep)?,
+            writer: writer.map_err(|error| state::Error::name_written(&directory, error))?,
             timeline: Timeline::new(Some(directory.clone()), stack.session.secrets().clone()),
             secrets: stack.session.secrets().clone(),
             progress: Progress::default(),
@@ -133,7 +135,9 @@ impl Record {
     }
 
     pub(crate) fn store_results(&self, json: &str) -> io::Result<()> {
-        private::replace_volatile(&self.directory.join(Exploration::FILE), json.as_bytes())
+        let path = self.directory.join(Exploration::FILE);
+        private::replace_volatile(&path, json.as_bytes())
+            .map_err(|error| state::Error::name_written(&path, error))
     }
 
     /// `results` must be masked. Returns the first error of all writes.
@@ -167,6 +171,11 @@ impl Record {
             duration,
         });
         self.add(EventKind::RunFinished { duration, verdict });
+        self.store_verdict()
+            .map_err(|error| state::Error::name_written(&self.directory, error))
+    }
+
+    fn store_verdict(&mut self) -> io::Result<()> {
         let verdict = serde_json::to_vec(&Verdict::of(&self.progress))?;
         self.writer.verdict(&verdict)?;
         let error = self.error.take().or(self.timeline.take_error());

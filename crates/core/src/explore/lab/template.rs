@@ -152,7 +152,7 @@ impl Template {
     /// Opens the project with a kitchen file that has these steps.
     pub fn open(&self, steps: &[(&Line, Value)], layout: Layout) -> Result<Session, config::Error> {
         self.write(UNFINISHED_FILE, &self.render(steps, layout))
-            .map_err(|error| Problem::error(format!("write {UNFINISHED_FILE}: {error}")))?;
+            .map_err(|error| Problem::error(error.to_string()))?;
         let mut options = self.options.clone();
         options.configuration.project = Some(PathBuf::from(UNFINISHED_FILE));
         options.configuration.strict = false;
@@ -222,8 +222,10 @@ impl Template {
 
     pub fn write(&self, path: &str, text: &str) -> std::io::Result<()> {
         let root = &self.options.configuration.root;
-        private::directory(&root.join(DIRECTORY))?;
-        private::replace_volatile(&root.join(path), text.as_bytes())
+        let path = root.join(path);
+        private::directory(&root.join(DIRECTORY))
+            .and_then(|()| private::replace_volatile(&path, text.as_bytes()))
+            .map_err(|error| crate::state::Error::name_written(&path, error))
     }
 }
 

@@ -298,7 +298,11 @@ impl Dispatcher<'_> {
         if let Some(lock) = locks.get(name).and_then(Weak::upgrade) {
             return Ok(lock);
         }
-        let command = task.command_word(self.run.command);
+        let command = if self.run.control.is_exploration() {
+            "explore"
+        } else {
+            task.command_word(self.run.command)
+        };
         // Runs wait for locks in the order of their names, or two would wait for each other.
         let taken = if !(self.run.options.wait && name >= task.subject.lock()) {
             Lock::take(&kitchen, name, command, Some(&self.run.id))
