@@ -4,6 +4,7 @@ use std::io::Write;
 
 use banquet_core::plan::{self, Command, Task, render};
 use banquet_core::reuse::{Assessment, Files};
+use banquet_system::escapes;
 use clap::Args;
 
 use crate::cli::args::{Common, Destroy, Names, Part};
@@ -62,7 +63,7 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
         for member in plan.tasks.iter().flat_map(|task| task.subject.members()) {
             loaded.session.learn_module_secrets(member);
         }
-        mask::out().write_all(render(&plan).as_bytes())?;
+        print(&render(&plan))?;
     }
     if why.is_some() && plan.tasks.iter().any(|task| !task.reuse) {
         mask::note(
@@ -97,7 +98,7 @@ fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError
             }
         })
         .transpose()?;
-    let mut out = mask::out();
+    let mut out = Vec::new();
     writeln!(out, "reuse of {}", task.subject.name())?;
     for (index, stage) in found
         .stages
@@ -120,5 +121,13 @@ fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError
             }
         }
     }
-    Ok(())
+    Ok(print(&String::from_utf8_lossy(&out))?)
+}
+
+/// Prints `text` without the escape sequences that names and commands may have.
+fn print(text: &str) -> std::io::Result<()> {
+    let masked = mask::secrets().mask(text);
+    // A sequence without an end must not hide the lines after it.
+    let lines: Vec<String> = masked.split('\n').map(escapes::shown).collect();
+    mask::out().write_all(lines.join("\n").as_bytes())
 }

@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use banquet_system::escapes;
+
 use super::{mask, streams};
 use crate::report::wrap;
 
@@ -90,13 +92,17 @@ pub fn plain(texts: impl IntoIterator<Item = impl Into<String>>) -> Vec<Cell> {
 
 /// Writes rows, in colours where wanted.
 pub fn print(rows: &[Vec<Cell>], colours: bool, out: &mut impl Write) -> io::Result<()> {
+    let rows: Vec<Vec<Cell>> = rows
+        .iter()
+        .map(|row| row.iter().map(without_controls).collect())
+        .collect();
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column));
         cells.map(|(text, _)| columns_of(text)).max().unwrap_or(0)
     };
     let widths: Vec<usize> = (0..columns).map(width).collect();
-    for row in rows {
+    for row in &rows {
         for (column, (text, colour)) in row.iter().enumerate() {
             let gap = if column + 1 == row.len() {
                 0
@@ -114,6 +120,15 @@ pub fn print(rows: &[Vec<Cell>], colours: bool, out: &mut impl Write) -> io::Res
     Ok(())
 }
 
+/// A name from a file or a record must not steer the terminal, or begin a row of its own.
+fn without_controls((text, colour): &Cell) -> Cell {
+    if escapes::is_printable_ascii(text) {
+        return (text.clone(), *colour);
+    }
+    let shown = escapes::shown(&mask::secrets().mask(text));
+    (shown.replace(['\n', '\t'], " "), *colour)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,5 +142,12 @@ mod tests {
         print(&fit(&rows, 26), false, &mut out).unwrap();
         assert_eq!(out, b"db  the connection to\n    db-host was refused\n");
         assert_eq!(fit(&rows, 41), rows);
+    }
+
+    #[test]
+    fn cells_lose_their_control_characters() {
+        let mut out = Vec::new();
+        print(&[plain(["a\u{1b}[2J\u{7}b\nc", "d\r"])], false, &mut out).unwrap();
+        assert_eq!(out, b"ab c  d\n");
     }
 }

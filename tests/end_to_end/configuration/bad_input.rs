@@ -31,6 +31,14 @@ fn no_file() {
 }
 
 #[test]
+fn plan_prints_no_escape_sequences() {
+    let step = r#"[{step: verify web1, name: "a\e[2Jb\e]0;title"}, verify web2]"#;
+    let project = Project::new().file("kitchen.yml", &with_steps(&format!(" {step}")));
+    let ran = project.kitchen("plan").succeeds().prints("2 verify web2");
+    assert!(!ran.out.contains('\u{1b}'), "{}", ran.transcript());
+}
+
+#[test]
 fn an_empty_file() {
     list("").complains("kitchen.yml");
 }
