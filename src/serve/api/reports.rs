@@ -55,7 +55,7 @@ pub async fn report(
 ) -> Result<impl IntoResponse, ApiError> {
     let format = find_format(&format)?;
     let events = local_record(&server, &project, id).await?;
-    render(&server, events, format, "../files/".into()).await
+    render(&server, events, format, Files::Embedded).await
 }
 
 /// The format with this name, and its media type.
@@ -84,18 +84,30 @@ async fn remote_record(project: &RemoteProject<'_>, id: &str) -> Result<Arc<Mirr
     Err(project.site.label(error))
 }
 
-/// The report puts `file_url` before the name of a collected file.
+/// How a report shows the collected files, which only a request with a token may read.
+enum Files {
+    Embedded,
+    /// What precedes the name of a file in its URL.
+    Linked(String),
+}
+
 async fn render(
     server: &Server,
     events: PathBuf,
     (format, media): (Format, &'static str),
-    file_url: String,
+    files: Files,
 ) -> Result<Response, ApiError> {
     let _slot = server.report_slots.acquire().await;
     let text = blocking(move || {
         let mut replay = Replay::read(&events).map_err(ApiError::conflict)?;
         replay.link_from(Format::Html, Some(&events));
-        replay.file_url = Some(file_url);
+        replay.file_url = Some(match files {
+            Files::Embedded => "../files/".into(),
+            Files::Linked(url) => {
+                replay.files.clear();
+                url
+            }
+        });
         Ok(replay.text(format)?)
     });
     let headers = [
@@ -137,14 +149,14 @@ pub async fn linked_report(
     });
     let message = "this link is wrong or has expired; open the report from the page again";
     let link = link.ok_or_else(|| ApiError::new(StatusCode::UNAUTHORIZED, message))?;
-    let file_url = file_link(&link.project, &link.run);
+    let files = Files::Linked(file_link(&link.project, &link.run));
     let html = find_format("html")?;
     if let Some(project) = server.sites.project(&link.project) {
         let mirror = remote_record(&project, &link.run).await?;
-        return render(&server, mirror.events.clone(), html, file_url).await;
+        return render(&server, mirror.events.clone(), html, files).await;
     }
     let events = local_record(&server, &link.project, link.run).await?;
-    render(&server, events, html, file_url).await
+    render(&server, events, html, files).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -116,12 +116,16 @@ fn collected_files_are_masked_text_behind_the_token() {
     let run = server.queue("test");
     server.await_end(&run);
     let name = "files/db-host/a%20%231%3F.html";
-    assert!(
-        server
-            .get(&format!("{run}/reports/html"))
-            .body
-            .contains(&format!("href=\"../{name}\""))
-    );
+    let report = server.get(&format!("{run}/reports/html")).body;
+    assert!(report.contains(&format!("href=\"../{name}\"")) && report.contains("reason 42 ******"));
+    let view = server.get(&format!("/view?run={}", &run["runs/".len()..]));
+    let link = view
+        .body
+        .split('"')
+        .find(|text| text.starts_with("report?"));
+    let link = format!("/{}", link.unwrap().replace("&amp;", "&"));
+    let without_token = server.send("GET", &link, &[("Authorization", "")], "").body;
+    assert!(without_token.contains("db-host/many") && !without_token.contains("reason 42"));
     let file = server.get(&format!("{run}/{name}"));
     assert_eq!(file.body, "<script>alert(1)</script> reason 42 ******\n");
     for header in [
