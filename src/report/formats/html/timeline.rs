@@ -1,5 +1,7 @@
 //! What each member did when: a lane a member over one clock, faults as marks, heartbeats below.
 
+use std::collections::HashMap;
+
 use banquet_core::matrix::Form;
 use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict, duration};
 use maud::{Markup, html};
@@ -65,6 +67,7 @@ pub fn figure(
     clock: Clock,
 ) -> Markup {
     let name = Text(&subject.name);
+    let lanes = Lanes::new(index, subject, tracks, clock);
     html! {
         figure.timeline data-from=(format!("{:.3}", clock.from)) data-seconds=(format!("{:.3}", clock.seconds)) {
             figcaption { (name) " " span.zoom {} }
@@ -72,10 +75,8 @@ pub fn figure(
                 div.lanes {
                     (axis(clock))
                     (health::stall_lane(tracks, clock))
-                    @if subject.cluster && subject.parts.iter().any(|it| it.instance.is_none()) {
-                        (lane(index, subject, None, tracks, clock))
-                    }
-                    @for member in &subject.members { (lane(index, subject, Some(member), tracks, clock)) }
+                    @if subject.cluster && lanes.parts.contains_key(&None) { (lanes.render(None)) }
+                    @for member in &subject.members { (lanes.render(Some(member))) }
                     (health::summary(subject, tracks, clock))
                     (beats::render(index, subject, plots, tracks, clock))
                 }
@@ -99,11 +100,13 @@ fn axis(clock: Clock) -> Markup {
         100.0.. if every < 60.0 && clock.from > clock.seconds => minutes(duration(at)),
         _ => took(at),
     };
+    // The last mark needs room for its label.
+    let marks = marks.take_while(|at| clock.percent(*at) < 97.0);
     html! {
         div.axis {
             div.name {}
             div.track {
-                @for at in marks.take_while(|at| *at <= clock.end()) {
+                @for at in marks {
                     span style=(format!("left:{:.3}%", clock.percent(at))) { (label(at)) }
                 }
             }
@@ -111,27 +114,58 @@ fn axis(clock: Clock) -> Markup {
     }
 }
 
-/// The lane of a member, or that of the whole cluster.
-fn lane(
+/// The lanes of the subject at `index`. `None` stands for the cluster as a whole.
+struct Lanes<'a> {
     index: usize,
-    subject: &Subject,
-    member: Option<&str>,
-    tracks: &Tracks,
+    parts: HashMap<Option<&'a str>, Vec<&'a Part>>,
+    faults: HashMap<Option<&'a str>, Vec<&'a Fault>>,
+    watched_until: f64,
+    tracks: &'a Tracks,
     clock: Clock,
-) -> Markup {
-    let (class, name) = member.map_or(("whole", "cluster"), |member| ("", member));
-    let is_own = |part: &&Part| part.instance.as_deref() == member;
-    let parts = stacked(subject.parts.iter().filter(is_own), clock);
-    let rows = parts.iter().map(|(_, row)| row + 1).max().unwrap_or(1);
-    let is_watched = member.is_some_and(|it| tracks.members.contains_key(it));
-    let hits = |fault: &&Fault| fault.members.iter().any(|member| member == name);
-    html! {
-        div class={ "lane " (class) @if is_watched { " watched" } } {
-            div.name title=(Text(name)) { (Text(name)) }
-            div.track style={ "--rows:" (rows) } {
-                @for fault in subject.faults.iter().filter(hits) { (fault_mark(fault, clock)) }
-                @for (part, row) in parts { (bar(index, part, row, clock)) }
-                @if is_watched { (health::strip(tracks, name, end_of_steps(subject, clock), clock)) }
+}
+
+impl<'a> Lanes<'a> {
+    fn new(index: usize, subject: &'a Subject, tracks: &'a Tracks, clock: Clock) -> Self {
+        let mut parts: HashMap<_, Vec<_>> = HashMap::new();
+        for part in &subject.parts {
+            parts
+                .entry(part.instance.as_deref())
+                .or_default()
+                .push(part);
+        }
+        let mut faults: HashMap<_, Vec<_>> = HashMap::new();
+        for fault in &subject.faults {
+            for member in &fault.members {
+                faults.entry(Some(member.as_str())).or_default().push(fault);
+            }
+        }
+        Self {
+            index,
+            parts,
+            faults,
+            watched_until: end_of_steps(subject, clock),
+            tracks,
+            clock,
+        }
+    }
+
+    fn render(&self, member: Option<&'a str>) -> Markup {
+        let Self { tracks, clock, .. } = *self;
+        let (class, name) = member.map_or(("whole", "cluster"), |member| ("", member));
+        let parts = stacked(
+            self.parts.get(&member).into_iter().flatten().copied(),
+            clock,
+        );
+        let rows = parts.iter().map(|(_, row)| row + 1).max().unwrap_or(1);
+        let is_watched = member.is_some_and(|member| tracks.members.contains_key(member));
+        html! {
+            div class={ "lane " (class) @if is_watched { " watched" } } {
+                div.name title=(Text(name)) { (Text(name)) }
+                div.track style={ "--rows:" (rows) } {
+                    @for fault in self.faults.get(&member).into_iter().flatten() { (fault_mark(fault, clock)) }
+                    @for (part, row) in parts { (bar(self.index, part, row, clock)) }
+                    @if is_watched { (health::strip(tracks, name, self.watched_until, clock)) }
+                }
             }
         }
     }
