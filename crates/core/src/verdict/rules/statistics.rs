@@ -221,10 +221,18 @@ impl Statistics {
             .unwrap_or(0)
     }
 
-    /// What came of it; each outage follows the last of `faults` that began before its first
-    /// question was given up.
+    /// The last of `faults` that began before the answer to a request of the moment `since` was due.
+    /// Without one, it is the first that began while the request was waiting, until `known`.
+    fn find_cause(&self, faults: &[Begun], since: u64, known: u64) -> Option<String> {
+        let usual = self.took.at(0.9).max(self.every);
+        let due = known.min(since + usual);
+        let before = faults.iter().rfind(|fault| fault.at <= due);
+        let fault = before.or(faults.first().filter(|fault| fault.at <= known))?;
+        Some(fault.what.clone())
+    }
+
+    /// What came of it, with the fault that each outage follows.
     pub fn summary(&self, faults: &[Begun]) -> HeartbeatSummary {
-        let last_fault = |at: u64| Some(faults.iter().rfind(|it| it.at <= at)?.what.clone());
         let outage = |(first, run): (&u64, &Run)| {
             let Trouble { period, lost, .. } = self.measure(*first, run);
             Outage {
@@ -232,7 +240,7 @@ impl Statistics {
                 lasted: period.length(),
                 lost,
                 error: run.error.clone(),
-                follows: last_fault(run.known),
+                follows: self.find_cause(faults, run.since, run.known),
             }
         };
         let mut outages: Vec<_> = self.runs.iter().take(MOST).map(outage).collect();
@@ -249,7 +257,11 @@ impl Statistics {
                 lasted: silence.length(),
                 lost: 0,
                 error: "the answers came too late".into(),
-                follows: last_fault(silence.began + self.tolerated_silence),
+                follows: self.find_cause(
+                    faults,
+                    silence.began,
+                    silence.began + self.tolerated_silence,
+                ),
             };
             outages.insert(outages.partition_point(|it| it.since < late.since), late);
             longest = silence.length();
@@ -397,6 +409,22 @@ mod tests {
         assert_eq!(follows, [Some("pause b"), Some("kill c")]);
         let summary = statistics(&[3], 0..12).summary(&[begun(2000, "kill a")]);
         assert_eq!(summary.outages[0].follows, None);
+    }
+
+    #[test]
+    fn fault_during_the_wait_for_a_timeout_is_not_the_cause() {
+        let mut statistics = statistics(&[], 0..3);
+        let timed_out = Sample {
+            took: 5000,
+            ..sample(3, true)
+        };
+        statistics.add(&timed_out, false);
+        let faults = [(1025, "pause a"), (3000, "kill b")].map(|(at, what)| Begun {
+            at,
+            what: what.into(),
+        });
+        let outage = statistics.longest(&faults).unwrap();
+        assert_eq!(outage.follows.as_deref(), Some("pause a"));
     }
 
     #[test]
