@@ -154,6 +154,23 @@ fn plan_and_reports_say_what_is_reused_and_why_not() {
         .prints("`environment` of the provisioner of a (kitchen.yml:9) changed");
 }
 
+#[needs("time", "sandbox")]
+#[test]
+fn plan_does_not_name_a_file_that_only_became_an_input() {
+    let steps = "converge a, {step: run, command: 'true', reads: [old]}, converge b";
+    let project = single("driver: sandbox\nprovisioner: dummy", steps)
+        .file("old", "")
+        .file("new", "");
+    project.kitchen("test --reuse --destroy=never").succeeds();
+    let edited = project.read("kitchen.yml").replace("[old]", "[new]");
+    project.write("kitchen.yml", &edited);
+    project
+        .kitchen("plan --reuse")
+        .prints("runs because the step")
+        .prints_no("file old")
+        .prints_no("file new");
+}
+
 fn single(top: &str, steps: &str) -> Project {
     let config = format!(
         "{top}\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}, {{name: b}}]\nmultisuites: [{{name: c, steps: [{steps}]}}]"

@@ -134,7 +134,8 @@ impl Assessment {
             let below = files
                 .iter()
                 .map(Path::new)
-                .filter(|it| top.as_ref().is_some_and(|top| it.starts_with(top)));
+                .filter(|it| top.as_ref().is_some_and(|top| it.starts_with(top)))
+                .filter(|path| name != "the project" || reader.is_part_of_project(path));
             let below: Vec<_> = below
                 .map(|it| format!("file {}", shown(it, root)))
                 .collect();
@@ -150,7 +151,18 @@ impl Assessment {
         let pairs = self.inputs.iter().zip(&point.stages);
         pairs
             .map(|(now, then)| {
-                now.changed(&then.inputs)
+                let mut changed = now.changed(&then.inputs);
+                // A file that a changed step has begun or ceased to read need not have changed itself.
+                let is_cause = |name: &&String| {
+                    let is_file = name.starts_with("file ") || *name == "the project";
+                    !is_file
+                        || (now.hashes.contains_key(*name)
+                            && then.inputs.hashes.contains_key(*name))
+                };
+                if changed.iter().any(is_cause) {
+                    changed.retain(is_cause);
+                }
+                changed
                     .into_iter()
                     .flat_map(|name| explain(name, now))
                     .collect()

@@ -111,6 +111,12 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Whether `path` counts for a provisioner that reads the whole project.
+    pub(super) fn is_part_of_project(&self, path: &Path) -> bool {
+        let left_out = &self.own_and_tests.paths;
+        !left_out.iter().any(|top| path.starts_with(top))
+    }
+
     /// As [`Reader::local`], with the images of the creation. `run` is empty outside of a run.
     pub async fn read(&mut self, stage: &Stage, run: &str) -> Inputs {
         for member in self
