@@ -220,6 +220,16 @@ fn shared_network_is_refused_before_the_run() {
 
 #[needs("compose")]
 #[test]
+fn exit_names_the_service_whose_processes_it_shares() {
+    let services = "services: {db: *idle, exporter: {<<: *base, init: false, command: httpd -f, pid: 'service:db'}}";
+    with_steps(services, "{step: kill db, for: 1s}\nsleep 1s")
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .complains("the service exporter shares the processes of db");
+}
+
+#[needs("compose")]
+#[test]
 fn service_that_ends_after_recreate_fails_the_test() {
     let services = "services: {db: {<<: *base, volumes: [/data], command: \"sh -c 'mkdir /data/lock && sleep 999'\"}}";
     let project = with_steps(

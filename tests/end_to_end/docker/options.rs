@@ -44,6 +44,17 @@ fn network(slot: u32) -> (String, Removal) {
 
 #[needs("docker")]
 #[test]
+fn login_without_a_terminal_runs_its_input() {
+    let project = project("suites: [{name: app}]\n");
+    project.kitchen("create").succeeds();
+    let script = "echo 'echo $((6 * 7))x; exit 5' | kitchen login app";
+    let output = project.script_command(script).output().unwrap();
+    assert_eq!(output.status.code(), Some(5), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("42x"));
+}
+
+#[needs("docker")]
+#[test]
 fn values_are_expanded_as_by_a_shell() {
     let suites = r#"
 suites:
