@@ -21,9 +21,6 @@ use crate::report::safe;
 
 const POLL: Duration = Duration::from_millis(50);
 
-/// Keys that arrive within this time were typed before the question, and do not answer it.
-const TYPED_AHEAD: Duration = Duration::from_millis(100);
-
 /// The approver for `plan`. Fails if the plan needs one and nobody can be asked. `is_live` says
 /// that the live view owns the screen.
 pub fn choose(
@@ -124,7 +121,7 @@ impl Person {
         // The mode must end with this future, which may be dropped.
         keys.take_terminal(false);
         let _mode = InputMode::single_keys();
-        while tokio::time::timeout(TYPED_AHEAD, keys.next()).await.is_ok() {}
+        keys.skip_typed_ahead().await;
 
         let text = format!("Approve {prompt} [y/n]");
         if self.is_live {

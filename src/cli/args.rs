@@ -262,6 +262,11 @@ pub struct Test {
     /// When to destroy afterwards
     #[arg(short, long, value_name = "WHEN", default_value = "passing")]
     pub destroy: Destroy,
+    /// Wait at the first failure, with faults in force and ports open, until Enter or
+    /// `kitchen heal` [default: 30m]
+    #[arg(long, value_name = "DURATION", value_parser = hold_limit, conflicts_with_all = ["shrink", "mutate", "served"])]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "30m")]
+    pub hold: Option<Duration>,
     /// Fail if a verify finds no tests, instead of warning
     #[arg(long, help_heading = "Release gates")]
     pub require_tests: bool,
@@ -367,6 +372,13 @@ pub fn duration(text: &str) -> Result<Duration, String> {
         let usual = "write a number with a unit: 90m, 6h, 2d";
         error.reason().unwrap_or(usual).to_owned()
     })
+}
+
+fn hold_limit(text: &str) -> Result<Duration, String> {
+    match duration(text)? {
+        Duration::ZERO => Err("write a time such as 10m, or leave out `--hold`".into()),
+        limit => Ok(limit),
+    }
 }
 
 /// As Test Kitchen reads KITCHEN_LOG_OVERWRITE: `false`, `f` and `no` are no, all else is yes.

@@ -169,7 +169,8 @@ pub enum Command {
     /// the running kitchen executes the step, and undoes its fault when that verifier or step ends.
     #[command(after_long_help = super::commands::step::EXAMPLES)]
     Step(super::commands::step::Step),
-    /// Undo the faults of `step` or of an interrupted run: start and resume machines, and heal the network
+    /// Undo the faults of `step` or of an interrupted run: start and resume machines, and heal the network.
+    /// Also ends the wait of `test --hold`
     Heal(Act),
     /// Show what a command would do, step by step; change nothing
     #[command(after_long_help = examples::PLAN)]

@@ -12,6 +12,7 @@ mod error;
 mod exit;
 mod exploration;
 mod faults;
+mod hold;
 mod idle_options;
 mod loaded;
 mod partition;

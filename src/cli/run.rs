@@ -22,7 +22,7 @@ use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, places, show};
-use crate::cli::{approval, provenance, records};
+use crate::cli::{approval, hold, provenance, records};
 use crate::report::stored::merge::store_attempt;
 use crate::report::{self, Format, Level, Style};
 
@@ -60,6 +60,16 @@ pub fn perform_with(
         _ if act.pace.served_gate => Loaded::read_for_gate(&act.common)?,
         _ => Loaded::read(&act.common)?,
     };
+    if command == Command::Heal {
+        let session = &loaded.session;
+        // The run itself reports a name that selects nothing.
+        let selection = session.matrix().select_many(&act.names.names);
+        let selection = selection.unwrap_or_default();
+        // A run of its own would replace the logs of the test, and become the last one for `report`.
+        if hold::release(session, &selection)? && session.faults_in_force(&selection).is_empty() {
+            return Ok(Exit::Success);
+        }
+    }
     let plan_options = &plan::Options {
         gate: loaded.is_gate,
         ..plan_options.clone()
@@ -91,6 +101,7 @@ pub fn prepare_test(test: &Test) -> Result<(Loaded, Run), CliError> {
         test.require_tests,
     )?;
     run.partial = test.part.partial_options();
+    run.control.hold = test.hold.map(|limit| hold::prepare(limit, &run.report));
     Ok((loaded, run))
 }
 

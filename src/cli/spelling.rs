@@ -34,6 +34,7 @@ const CONCURRENCY: &[&str] = &["-c", "--concurrency"];
 /// - `--no-color` is `--color=false`, `--log-overwrite false` is `--log-overwrite=false`,
 ///   `--no-bare` is nothing;
 /// - `--driver=a b` is `--driver a b`, `--no-driver` is the driver `dummy`;
+/// - `--hold 5m` is `--hold=5m`, but `--hold web` names a cluster;
 /// - `-c web` is `-c` without a number, then `web`; `-c4` is `-c 4`.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = arguments.into_iter().collect();
@@ -57,6 +58,13 @@ pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
             let mut joined = OsString::from("--concurrency=");
             joined.push(value.unwrap_or_else(|| super::args::ALL.to_string().into()));
             rewritten.push(joined);
+            continue;
+        }
+        if text == "--hold"
+            && let Some(limit) = next.filter(|next| super::args::duration(next).is_ok())
+        {
+            rewritten.push(format!("--hold={limit}").into());
+            rest.next();
             continue;
         }
         // Test Kitchen takes further names behind this one, and none at all.

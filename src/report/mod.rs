@@ -5,6 +5,7 @@
 pub(crate) mod exploration;
 mod finish;
 pub(crate) mod formats;
+mod hold;
 pub(crate) mod lines;
 pub(crate) mod logs;
 pub(crate) mod stored;
@@ -29,6 +30,7 @@ pub use formats::Format;
 use formats::ci;
 pub(crate) use formats::links::workspace_root;
 pub(crate) use formats::{prepare, put};
+pub use hold::HoldNotices;
 pub use lines::line::Level;
 use lines::line::Line;
 use lines::renderer::Renderer;
@@ -94,6 +96,8 @@ pub struct Options {
     pub folds_steps: bool,
     /// If all members are Compose services: those that have a container already.
     pub compose_containers: Option<HashSet<String>>,
+    /// What `--hold` has to say. It is shown in every style.
+    pub hold_notices: HoldNotices,
     /// The secrets of the run, and the number of their forms when it began.
     pub secrets: Option<(Secrets, usize)>,
 }
@@ -178,6 +182,9 @@ impl Report {
 
     /// Reports one event. What it writes may wait for [`Report::flush`].
     pub fn event(&mut self, event: &Event) {
+        if matches!(event.kind, EventKind::RunFinished { .. }) {
+            self.show_hold_notices();
+        }
         self.progress.event(event);
         self.record(event);
         if let Screen::Json = self.screen {
@@ -244,6 +251,7 @@ impl Report {
 
     /// Shows all that was reported so far, and what runs now.
     pub fn flush(&mut self) {
+        self.show_hold_notices();
         if let Screen::Live(live) = &mut self.screen {
             let shown = live.show(&self.progress, self.folded.as_ref(), &mut self.out);
             self.heard(shown);
@@ -273,6 +281,29 @@ impl Report {
     pub fn cause(&self) -> Option<Cause> {
         let unwritten = self.unwritten.then_some(Cause::Infrastructure);
         self.progress.cause().or(unwritten)
+    }
+
+    /// Without a live view they go to standard error, which a person sees even if the output is redirected.
+    fn show_hold_notices(&mut self) {
+        let lines = self.options.hold_notices.take();
+        if lines.is_empty() {
+            return;
+        }
+        // Whoever reads them may look into the logs at once.
+        self.settle();
+        let mut printer = Printer::new(Level::Info, self.options.colours, self.options.ci.server);
+        let mut text = Vec::new();
+        for line in &lines {
+            // Memory takes every line.
+            let _ = printer.print(line, &mut text);
+        }
+        if let Screen::Live(live) = &mut self.screen {
+            live.above().extend(text);
+        } else {
+            let flushed = self.out.flush();
+            self.heard(flushed);
+            let _ = self.err.write_all(&text);
+        }
     }
 
     fn shown_progress(&self) -> &Progress {

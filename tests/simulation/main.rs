@@ -15,6 +15,7 @@ mod failing_warnings;
 mod faults;
 mod harness;
 mod health;
+mod hold;
 mod lifecycle;
 mod limits;
 mod members;

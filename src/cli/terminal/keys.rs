@@ -1,9 +1,13 @@
 //! Single keys of a terminal, or the first letters of lines from a pipe.
 
 use std::io::{IsTerminal, Read, stdin};
+use std::time::Duration;
 
 use banquet_system::os::terminal::InputMode;
 use tokio::sync::oneshot;
+
+/// Keys that arrive within this time were typed before a question, and do not answer it.
+const TYPED_AHEAD: Duration = Duration::from_millis(100);
 
 pub struct Keys {
     /// A read begins only when a key is wanted, so that none is taken from a shell.
@@ -27,6 +31,10 @@ impl Keys {
         if is_taken {
             self.mode = InputMode::single_keys();
         }
+    }
+
+    pub async fn skip_typed_ahead(&mut self) {
+        while tokio::time::timeout(TYPED_AHEAD, self.next()).await.is_ok() {}
     }
 
     /// Never returns after the end of the input. No key is lost if the future is dropped.

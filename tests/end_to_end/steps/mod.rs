@@ -4,6 +4,7 @@ pub(crate) mod approve;
 pub(crate) mod blocks;
 pub(crate) mod cluster;
 pub(crate) mod extends;
+pub(crate) mod hold;
 pub(crate) mod hooks;
 pub(crate) mod idempotent;
 pub(crate) mod no_proxy;

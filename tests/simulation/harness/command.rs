@@ -13,6 +13,7 @@ use banquet_core::inspect::{Validation, obstacle_problems};
 use banquet_core::matrix::WeakPass;
 use banquet_core::plan::{self, Command, DestroyPolicy, Mutation, Plan, Task};
 use banquet_core::record::{EVENTS, Keep};
+use banquet_core::record::{HeldFailure, Hold, HoldEnd, HoldPrompt};
 use banquet_core::run::{self, Approver, CheckCoverage, Control, EventKind, RunHandle};
 use banquet_core::verdict::stored;
 use banquet_core::{Environment, Session, SessionOptions};
@@ -21,7 +22,7 @@ use banquet_system::cleanup;
 use clap::Parser;
 use jiff::Timestamp;
 use kitchen::cli::Exit;
-use kitchen::report::{self, Level, Report, Style};
+use kitchen::report::{self, HoldNotices, Level, Report, Style};
 use tokio::time::Instant;
 
 use super::machines::Machines;
@@ -30,6 +31,7 @@ use super::screen::Screen;
 
 /// In simulated time, so a run that is stuck fails at once.
 pub const DEADLINE: Duration = Duration::from_secs(2 * 60 * 60);
+const HOLD: Duration = Duration::from_secs(30 * 60);
 const STALL: Duration = Duration::from_secs(4);
 
 #[derive(Parser)]
@@ -50,6 +52,8 @@ struct Arguments {
     gate: bool,
     #[arg(long)]
     mutate: bool,
+    #[arg(long)]
+    hold: bool,
     #[arg(long)]
     require_tests: bool,
     #[arg(long)]
@@ -181,10 +185,13 @@ async fn execute(
     };
     let mut control = Control::default();
     control.approver = Some(Arc::new(Operator));
+    let notices = HoldNotices::default();
+    let prompt = Arc::new(Absent(notices.clone()));
+    control.hold = arguments.hold.then(|| Hold::new(HOLD, prompt));
     let RunHandle {
         mut events, run, ..
     } = session.start_controlled(plan, options, control);
-    let mut report = open_report(arguments, session, screen);
+    let mut report = open_report(arguments, session, screen, notices);
     let (start_time, started) = (Timestamp::now(), Instant::now());
     if let Some(moment) = arguments.stall_at {
         tokio::spawn(async move {
@@ -195,6 +202,8 @@ async fn execute(
     let mut warnings = Vec::new();
     let show_events = async {
         while let Some(mut event) = events.recv().await {
+            // The notices of a hold.
+            report.flush();
             // These two come from clocks that are not paused.
             event.at = start_time + started.elapsed();
             if let EventKind::TestFinished { case, .. } = &mut event.kind {
@@ -269,7 +278,12 @@ async fn mutate(session: &Session, task: &Task, took: Duration, screen: &Screen)
     }
 }
 
-fn open_report(arguments: &Arguments, session: &Session, screen: &Screen) -> Report {
+fn open_report(
+    arguments: &Arguments,
+    session: &Session,
+    screen: &Screen,
+    hold_notices: HoldNotices,
+) -> Report {
     let settings = &session.configuration().report;
     let keep = Keep {
         runs: settings.keep_runs,
@@ -292,9 +306,27 @@ fn open_report(arguments: &Arguments, session: &Session, screen: &Screen) -> Rep
         files: Vec::new(),
         columns: None,
         program: "kitchen".into(),
+        hold_notices,
         ..report::Options::default()
     };
     Report::new(&options, screen.stdout(), screen.stderr())
+}
+
+/// Shows a hold, and never ends it.
+struct Absent(HoldNotices);
+
+#[async_trait]
+impl HoldPrompt for Absent {
+    async fn wait(&self, held: &HeldFailure) {
+        // The events of the failure come first.
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        self.0.announce(held, "kitchen", false);
+        std::future::pending().await
+    }
+
+    fn ended(&self, end: HoldEnd) {
+        self.0.announce_end(end);
+    }
 }
 
 /// Answers each question after a minute, and refuses those with the word "delete".

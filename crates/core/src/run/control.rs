@@ -9,6 +9,7 @@ use banquet_sdk::names::RunId;
 use super::mutation::MutatedRun;
 use super::search_cache::SearchCache;
 use crate::event::{Decision, Shard};
+use crate::record::Hold;
 
 /// For [`Session::start_controlled`](crate::Session::start_controlled).
 #[derive(Clone, Default)]
@@ -19,6 +20,8 @@ pub struct Control {
     pub record_directory: Option<std::path::PathBuf>,
     /// Answers the steps `approve`. Without one they fail.
     pub approver: Option<Arc<dyn Approver>>,
+    /// Set if the run waits at its first failure.
+    pub hold: Option<Hold>,
     /// Set if the run is one of several that share a selection.
     pub shard: Option<Shard>,
     /// Whether signals stop the run. They can reach its commands first, so its first failure then

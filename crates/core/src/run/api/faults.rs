@@ -29,6 +29,7 @@ impl FaultService<'_> {
     ) -> Result<(), Failure> {
         let StepContext { job, scope, .. } = self.0;
         let late_failure = OnceLock::new();
+        scope.pass_hold().await;
         let ids = scope
             .limit(
                 text,
@@ -47,8 +48,13 @@ impl FaultService<'_> {
             // The service is not to blame for the time by which the kitchen prolongs a fault.
             job.stalls.report_delay(Period::new(due, job.clock.now()));
         }
+        let result = result.and(waited);
+        if let Err(failure) = &result {
+            scope.hold_at(failure);
+        }
+        scope.hold.pass().await;
         let unlimited = Scope::new(&job.run.stop.now).at_step(&scope.step);
-        undo(job, &ids, &unlimited).await.and(result).and(waited)
+        undo(job, &ids, &unlimited).await.and(result)
     }
 
     /// Whether the step comes from `kitchen step`, and not from the file.
@@ -67,6 +73,7 @@ impl FaultService<'_> {
         is_selected: impl Fn(&LedgerEntry) -> bool,
     ) -> Result<(), Failure> {
         let StepContext { job, step, scope } = self.0;
+        scope.pass_hold().await;
         let requested = RequestedFaults::current().map(|faults| faults.ids());
         let selected = job.ledger.broken().into_iter().filter(is_selected);
         let mut ids = Vec::from_iter(selected.map(|it| it.id));

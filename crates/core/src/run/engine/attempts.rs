@@ -94,6 +94,7 @@ impl<'a> Tries<'a> {
 
     /// All rounds and attempts, and what comes of them.
     async fn run(self, scope: &Scope) -> Outcome {
+        scope.pass_hold().await;
         // The verdict must know exactly which changes such a step covers.
         let covers_changes = self
             .options
@@ -147,6 +148,9 @@ impl<'a> Tries<'a> {
             duration: started.elapsed(),
         };
         self.job.send(finished).await;
+        if let Outcome::Failed(failure) = &outcome {
+            scope.hold_at(failure);
+        }
         outcome
     }
 
@@ -155,6 +159,7 @@ impl<'a> Tries<'a> {
         let mut attempt = 1;
         let mut last: Option<Failure> = None;
         loop {
+            scope.pass_hold().await;
             self.attempts.store(attempt, Ordering::Relaxed);
             self.job
                 .report_step_start(&self.place, title, attempt)
@@ -274,6 +279,9 @@ impl<'a> Tries<'a> {
                             failure: failure.clone(),
                         })
                         .await;
+                    if !self.options.allow_failure {
+                        scope.hold_at(&failure);
+                    }
                     failed.push((round, failure));
                     if repeat.until_failure {
                         break;

@@ -30,7 +30,7 @@ use crate::run::members::own;
 use crate::run::members::ports::host::claim_host_ports_if_needed;
 use crate::run::members::ports::serve::with_forwards;
 use crate::run::services::project_copy::{describe_services, review_shared_data};
-use crate::state::{ClusterRecord, Lock, unique_id};
+use crate::state::{ClusterRecord, HoldMarker, Lock, unique_id};
 use crate::timeline::Timeline;
 
 /// A run. Nothing happens before [`RunHandle::run`] is awaited or spawned; dropping that ends it at
@@ -317,7 +317,15 @@ impl Dispatcher<'_> {
             let waited = self.run.stop.soon.run_until_cancelled(waiting).await;
             waited.ok_or_else(Failure::interrupted)?
         };
-        let lock = Arc::new(taken?);
+        let lock = Arc::new(taken.map_err(|error| {
+            let mut failure = Failure::from(error);
+            if HoldMarker::is_set(&kitchen, name).unwrap_or_default() {
+                failure.hints = vec![format!(
+                    "That test holds at a failure. `kitchen heal {name}` lets it go on and clean up."
+                )];
+            }
+            failure
+        })?);
         locks.insert(name.into(), Arc::downgrade(&lock));
         Ok(lock)
     }

@@ -8,6 +8,8 @@ use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 
 use super::cancellation::confirm_pass;
+use super::hold::gate::HoldGate;
+use super::hold::wait::with_hold;
 use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
@@ -48,11 +50,13 @@ pub(crate) struct Executor<'a> {
     steps: Vec<StepSummary>,
     /// The index of the item of the task that began last.
     last_item: usize,
+    hold: HoldGate,
 }
 
 impl<'a> Executor<'a> {
     pub fn new(job: Arc<Job<'a>>) -> Self {
         Self {
+            hold: HoldGate::new(job.run.control.hold.as_ref()),
             job,
             steps: Vec::new(),
             last_item: 0,
@@ -76,9 +80,9 @@ impl<'a> Executor<'a> {
         };
         let heals = undone.is_ok();
         let job = self.job.clone();
-        let ended = checkpoints::with_monitor(&job, self.run_and_judge(undone).boxed())
-            .boxed()
-            .await;
+        let hold = self.hold.clone();
+        let work = checkpoints::with_monitor(&job, self.run_and_judge(undone).boxed());
+        let ended = with_hold(&job, &hold, work.boxed()).boxed().await;
         self.remember_inputs(&ended).await;
         let ended = self.clean_up(ended, heals).await;
         record_stalls(&self.job, &[]);
@@ -102,7 +106,11 @@ impl<'a> Executor<'a> {
             Ok(_) if task.omits_all_checks => Err(notices::all_checks_omitted(&self.job)),
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
             Ok(undone) => {
-                let (job, scope) = (self.job.clone(), Scope::new(&run.stop.soon));
+                let job = self.job.clone();
+                let scope = Scope {
+                    hold: self.hold.clone(),
+                    ..Scope::new(&run.stop.soon)
+                };
                 let items = with_consoles(&job, self.items(&scope, undone).boxed());
                 with_service_output(&job, items.boxed()).await
             }

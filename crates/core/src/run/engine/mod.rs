@@ -8,6 +8,7 @@ pub(crate) mod dispatcher;
 pub(crate) mod executor;
 pub(crate) mod expression;
 pub(crate) mod group;
+pub(crate) mod hold;
 pub(crate) mod infrastructure;
 pub(crate) mod job;
 mod mutated;

@@ -9,6 +9,7 @@ use banquet_system::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::hold::gate::HoldGate;
 use super::seat::Seat;
 use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
@@ -38,6 +39,8 @@ pub(crate) struct Scope {
     pub captured: Option<Captured>,
     /// Whether the test goes on after a failure, so that nothing may delay it.
     pub may_fail: bool,
+    /// Closed while the run holds at a failure.
+    pub hold: HoldGate,
     /// For a step that polls: it looks only once, and leaves no evidence.
     pub is_single_probe: bool,
     /// Set in a check: looks at its output for a script that the shell has misread.
@@ -135,9 +138,34 @@ impl Scope {
         }
     }
 
+    /// Lets a run with `--hold` wait at `failure`, unless the test would go on after it.
+    pub(crate) fn hold_at(&self, failure: &Failure) {
+        if !self.may_fail {
+            self.hold.close(&self.step, failure, true);
+        }
+    }
+
+    /// Like [`Self::hold_at`], but the hold itself waits until the step has explained the failure.
+    pub(crate) fn prepare_hold(&self, failure: &Failure) {
+        if !self.may_fail {
+            self.hold.close(&self.step, failure, false);
+        }
+    }
+
+    /// Waits while the run holds, unless the work is cancelled.
+    pub(crate) async fn pass_hold(&self) {
+        if self.hold.closed_at().is_some() {
+            // Boxed, because every running step has room for this future.
+            Box::pin(self.cancel.run_until_cancelled(self.hold.pass())).await;
+        }
+    }
+
     /// The same, ending after `limit` at the latest.
     pub(crate) fn within(&self, limit: Option<&TimeLimit>) -> Self {
         let mut inner = self.clone();
+        if let Some(extension) = inner.hold.take_extension() {
+            inner.deadline = inner.deadline.map(|deadline| deadline + extension);
+        }
         if let Some(limit) = limit {
             let deadline = Instant::now() + limit.length;
             if inner.deadline.is_none_or(|outer| deadline < outer) {
@@ -172,7 +200,7 @@ impl Scope {
         let started = Instant::now();
         let expired = async {
             match self.deadline {
-                Some(deadline) => tokio::time::sleep_until(deadline).await,
+                Some(deadline) => self.hold.sleep_until(deadline).await,
                 None => std::future::pending().await,
             }
         };

@@ -90,6 +90,7 @@ impl Attempt<'_> {
         }
         match (ended, self.node) {
             (Err(failure), StepNode::Step(_)) if !goes_on => {
+                scope.prepare_hold(&failure);
                 let member = self.job.member_of(self.node);
                 Err(cause::explain(self.job, member, began, failure)
                     .boxed()

@@ -32,6 +32,9 @@ pub(in crate::run) async fn undo_faults_of(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let ids = job.recorder.take_untimed_faults(steps);
+    if !ids.is_empty() {
+        scope.hold.pass().await;
+    }
     // After an interruption, the cleanup undoes everything.
     if ids.is_empty() || job.run.stop.soon.is_cancelled() {
         return Ok(());
@@ -50,6 +53,9 @@ pub(in crate::run) async fn undo_requested(
     faults: &RequestedFaults,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    if !faults.ids().is_empty() {
+        scope.hold.pass().await;
+    }
     // After an interruption, the cleanup undoes everything.
     if job.run.stop.soon.is_cancelled() {
         return Ok(());

@@ -92,9 +92,12 @@ impl<'a> Requester<'a> {
             let check = (Viewpoint::default(), Timing::Once);
             observe(self.job, self.scope, check, self.began, &result);
         }
-        let undone = undo_requested(self.job, &self.faults, self.scope).await;
         // A test that goes on without its fault proves nothing, whether it passes or fails.
         let failure = locked(&self.failure).take();
+        if let Some(failure) = failure.as_ref().or(result.as_ref().err()) {
+            self.scope.hold_at(failure);
+        }
+        let undone = undo_requested(self.job, &self.faults, self.scope).await;
         let failures = [failure, undone.err()].into_iter().flatten();
         let failures = failures.map(|failure| failure.with_verdict(false));
         let failure = failures.chain(result.err()).reduce(Failure::or_worse);

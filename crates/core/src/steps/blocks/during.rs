@@ -150,7 +150,8 @@ impl ExecuteBlock for During {
             {
                 ended = run.end_faults(side_scopes, scope).await;
             }
-            if ended.is_err() {
+            if let Err(failure) = &ended {
+                scope.hold_at(failure);
                 enough.failed.cancel();
             }
             enough.over.cancel();

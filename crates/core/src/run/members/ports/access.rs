@@ -199,7 +199,7 @@ pub(in crate::run) async fn refresh_forwards(job: &Job<'_>) {
     let _ = tokio::time::timeout(REFRESH_LIMIT, refreshed).await;
 }
 
-async fn lease_ports(
+pub(super) async fn lease_ports(
     job: &Job<'_>,
     command: &LocalCommand<'_>,
     scope: &Scope,

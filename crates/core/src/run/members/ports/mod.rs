@@ -7,7 +7,7 @@
 //! knows which provisioners and verifiers run on the workstation. `restarts` finds the commands that
 //! need a forward in spite of a route. `host` leads the host ports of services to the cluster if that has
 //! `local_commands`. `escape` watches commands for which it can only redirect them, and `usage` those for which it
-//! does nothing.
+//! does nothing. `opening` opens all ports for a person.
 
 pub(crate) mod access;
 mod address;
@@ -15,6 +15,7 @@ mod escape;
 pub(crate) mod forward;
 pub(crate) mod host;
 mod local_commands;
+pub(crate) mod opening;
 pub(crate) mod plugins;
 mod restarts;
 pub(crate) mod serve;

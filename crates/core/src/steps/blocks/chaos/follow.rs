@@ -53,7 +53,8 @@ pub(super) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
                 }
             }
         }
-        if ended.is_err() {
+        if let Err(failure) = &ended {
+            scope.hold_at(failure);
             break;
         }
         if tried.insert((name_fault(&*strike.fault), strike.victim.clone())) {
@@ -67,7 +68,7 @@ pub(super) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
         });
     }
     while let Some((_, struck)) = running.next().await {
-        ended = ended.and(struck);
+        ended = ended.and(struck.inspect_err(|failure| scope.hold_at(failure)));
     }
     let rest = (started + chaos.lasts).saturating_duration_since(Instant::now());
     ended?;

@@ -74,6 +74,9 @@ impl Turns {
         idle.retain(|it| *it != suite);
         let mut failure = self.await_turn(run, &suite, &idle, scope).await.err();
         drop(idle);
+        if let Some(failure) = &failure {
+            scope.hold_at(failure);
+        }
         if failure.is_none() && !is_over() {
             self.begun.lock().await.push(suite.clone());
             match run.node(turn, scope).await {

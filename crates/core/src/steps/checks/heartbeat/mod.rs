@@ -170,8 +170,11 @@ impl Execute for Heartbeat {
         // If the steps have failed, nobody waited for the service.
         let is_back = record.has_final_answer
             || !record.statistics.is_last_lost()
-            || outer.failed.is_cancelled();
-        let result = sent.and_then(|()| self.judge(&record, is_back));
+            || outer.failed.is_cancelled()
+            || record.early_failure.is_some();
+        let result = sent
+            .and_then(|()| self.judge(&record, is_back))
+            .and(record.early_failure.take().map_or(Ok(()), Err));
         if let Err(failure) = &result {
             scope.capture(None, &failure.message);
         } else if scope.enough.is_some() && !outer.over.is_cancelled() {

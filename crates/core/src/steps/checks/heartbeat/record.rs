@@ -10,7 +10,7 @@ use crate::event::Sample;
 use crate::step::clock::micros;
 use crate::step::*;
 use crate::timeline::Period;
-use crate::verdict::rules::heartbeat::{awaits_steadiness, can_still_pass};
+use crate::verdict::rules::heartbeat::{Limits, awaits_steadiness, can_still_pass, demands};
 use crate::verdict::rules::stalls::AFTERMATH;
 use crate::verdict::rules::statistics::Statistics;
 
@@ -46,6 +46,8 @@ pub(crate) struct Record<'a> {
     /// Whether that answer has come.
     pub has_final_answer: bool,
     pub began: u64,
+    /// Set if it ends early, so that the run can hold during the outage.
+    pub early_failure: Option<Failure>,
     scope: &'a Scope,
     /// From the first to the last check for steady answers, and whether they are still awaited.
     settling: Option<(Period, bool)>,
@@ -62,6 +64,7 @@ impl<'a> Record<'a> {
             over: None,
             has_final_answer: false,
             began: cx.evidence().clock().now(),
+            early_failure: None,
             scope: cx.scope,
             settling: None,
         }
@@ -73,7 +76,30 @@ impl<'a> Record<'a> {
         self.has_final_answer |= is_final && sample.error.is_none();
         self.report_delays(&sample, beat);
         self.add(sample).await;
-        is_final && (self.is_complete(beat) || !self.can_still_pass(beat))
+        if self.scope.hold.is_armed()
+            && !self.scope.may_fail
+            && let Some(failure) = self.find_certain_failure(beat)
+        {
+            self.scope.prepare_hold(&failure);
+            self.early_failure = Some(failure);
+        }
+        self.early_failure.is_some()
+            || (is_final && (self.is_complete(beat) || !self.can_still_pass(beat)))
+    }
+
+    /// A failure that no later answer can repair. Latencies, and a lack of any answer, can still change.
+    fn find_certain_failure(&self, beat: &Heartbeat) -> Option<Failure> {
+        if self.can_still_pass(beat) || self.statistics.lost() == self.statistics.sent() {
+            return None;
+        }
+        let limits = Limits {
+            max_latency: None,
+            ..beat.limits.clone()
+        };
+        let faults = self.evidence.disturbances(self.began);
+        let stalls = self.evidence.stalls().since(self.began);
+        let judged = demands(&limits, &self.statistics, &faults, &stalls, true);
+        judged.err().filter(|failure| failure.verdict)
     }
 
     pub(crate) fn can_still_pass(&self, beat: &Heartbeat) -> bool {
