@@ -8,8 +8,12 @@ use banquet_core::explore::{
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
 
-/// Explains the cells that need it. The terminal and the page each add how they mark a finding.
-pub const LEGEND: &str = "ok: the check never failed. back in 0.4s: it passed again so long after the end of the fault.\ndown for 3s: it failed so long, and passed again while the fault lasted. -: not tried.";
+/// Each line has a result, a colon and its meaning. The terminal and the page each add how they mark a finding.
+pub const LEGEND: &str = "\
+ok: the check never failed.
+back in 2s: it passed again 2s after the fault had ended.
+down for 2s: it failed for 2s, and passed again during the fault.
+-: not tried.";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {
@@ -32,8 +36,6 @@ pub enum Grade {
     Finding,
     /// It has broken a rule or has no result, but does not fail the run.
     Tolerated,
-    /// The check has failed only as long as it may.
-    Noticed,
     Passed,
 }
 
@@ -108,8 +110,6 @@ pub fn grade(results: &Exploration, trial: &Trial) -> Grade {
         Grade::Finding
     } else if !trial.broken.is_empty() || trial.undecided.is_some() {
         Grade::Tolerated
-    } else if trial.noticed {
-        Grade::Noticed
     } else {
         Grade::Passed
     }

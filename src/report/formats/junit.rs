@@ -17,7 +17,7 @@ use quick_junit::{
 
 use super::links::relative_path;
 use crate::report::lines::text::EMPTY_PART;
-use crate::report::lines::text::{AS_EXPECTED, NOT_IN_MARKUP, safe_lines};
+use crate::report::lines::text::{AS_EXPECTED, NOT_IN_MARKUP, action_title, safe_lines};
 use crate::report::stored::outputs::Outputs;
 
 /// Bytes of output that are attached to what passed.
@@ -217,7 +217,11 @@ fn output(subject: &Subject, case: &Case, index: usize, outputs: &Outputs) -> St
 fn who(part: &Part) -> String {
     match &part.instance {
         Some(instance) if part.step.is_empty() => {
-            format!("{} of {}", clean(&part.title), clean(instance))
+            format!(
+                "{} of {}",
+                clean(action_title(&part.title)),
+                clean(instance)
+            )
         }
         _ => clean(&part.title),
     }

@@ -30,7 +30,7 @@ mod upgrade;
 pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
 pub use results::{Delay, Exploration, Finding, Order, ServiceMap, Severity, Trial, Upgrade};
 pub use run::explore;
-pub use scenarios::{list_faults, needs_work};
+pub use scenarios::{describe_fault, list_faults, needs_work};
 pub use settings::{Concurrency, Settings};
 pub use shared::{Options, Update};
 pub use stack::Stack;

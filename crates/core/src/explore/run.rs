@@ -119,7 +119,7 @@ fn finish(shared: &Shared<'_>, error: Option<Failure>) -> Exploration {
     results.error = error;
     conclude(&mut results, shared.stack);
     if let Some(weakness) = results.warnings.first().filter(|_| shared.options.gate) {
-        let message = format!("a gate allows no weak pass: {}", weakness.code);
+        let message = format!("a gate allows no weak pass: {weakness}");
         results.error = Some(Failure::new(Cause::Verify, message));
     }
     shared.results.replace(results);

@@ -83,7 +83,6 @@ impl Subject {
                 None,
             ),
         };
-        let reported = parts.iter().any(|part| part.result >= Ended::Stopped);
         let planned = subject.planned.iter().map(|it| (&it.step[..], it));
         let progress = subject;
         let mut subject = Self {
@@ -100,7 +99,7 @@ impl Subject {
             started: subject.started,
             seconds: seconds(took),
             result,
-            failure: failure.filter(|_| !reported),
+            failure,
             reason,
             flaky: parts.iter().any(|part| part.flaky) || tests.iter().any(|test| test.flaky),
             parts,
@@ -117,6 +116,14 @@ impl Subject {
         };
         blocks::forgive(&mut subject.parts, &mut subject.tests);
         mark_expected_failures(progress, &mut subject.parts, &mut subject.tests);
+        // A failure that was expected or allowed does not explain that of the subject.
+        if subject
+            .parts
+            .iter()
+            .any(|part| part.result >= Ended::Stopped)
+        {
+            subject.failure = None;
+        }
         let again = blocks::done_again(&subject.parts);
         blocks::mark_flaky(&again, &mut subject.parts, &mut subject.tests);
         subject.cases = cases::of(&subject, &planned.collect(), &again);

@@ -2,7 +2,9 @@
 
 use std::io;
 
-use banquet_core::explore::{Exploration, Finding, ServiceMap, Severity, Trial, Upgrade};
+use banquet_core::explore::{
+    Exploration, Finding, ServiceMap, Severity, Trial, Upgrade, describe_fault,
+};
 use banquet_core::record;
 use banquet_core::run::EventKind;
 use banquet_core::timeline::traffic::FlowTotal;
@@ -129,7 +131,7 @@ impl Page<'_> {
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
                 @for hint in finding.hint.lines() { p.hint { (with_code(hint)) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
-                p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }
+                p.ways { "Shown by: " @for (index, trial) in trials.enumerate() { @if index > 0 { " · " } a href=[self.link(trial)] { (Text(&trial.name)) } } }
             }
         }
     }
@@ -192,7 +194,7 @@ impl Page<'_> {
             @for Table { corner, faults, rows } in table::tables(self.results) {
                 div.wide.faults {
                     table {
-                        thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (fault) } } } }
+                        thead { tr { th scope="col" { (corner) } @for fault in faults { th scope="col" { (describe_fault(fault)) code { (fault) } } } } }
                         tbody {
                             @for (target, cells) in rows {
                                 tr { th scope="row" { (Text(target)) } @for cell in cells { td { (self.cell(cell.as_ref())) } } }
@@ -201,7 +203,12 @@ impl Page<'_> {
                     }
                 }
             }
-            p.note { "Only red results fail the run. Each result opens its timeline." br; (table::LEGEND) }
+            p.note {
+                "Only red results fail the run. Each result opens its timeline." br;
+                @for (result, meaning) in table::LEGEND.lines().filter_map(|line| line.split_once(": ")) {
+                    " " span { b { (result) } ": " (meaning) }
+                }
+            }
             @if !vital.is_empty() { p { "Single points of failure: " b { (Text(&vital.join(", "))) } } }
         }
     }
@@ -274,7 +281,6 @@ fn class_of(grade: Grade) -> &'static str {
     match grade {
         Grade::Finding => "failed",
         Grade::Tolerated => "allowed",
-        Grade::Noticed => "outage-seen",
         Grade::Passed => "passed",
     }
 }

@@ -94,6 +94,8 @@ pub(in crate::explore) enum Writers {
 pub(in crate::explore) struct Scenario {
     /// The `fault` of the results, and its column in the table.
     pub fault: &'static str,
+    /// Explains that column in a few words. Only the first scenario with this `fault` needs it.
+    pub title: &'static str,
     /// The `variation` of its plain form. It tells scenarios with the same `fault` apart.
     pub variation: &'static str,
     /// Follows the fault and the target in the name of an experiment.
@@ -140,6 +142,7 @@ impl Scenario {
     /// The usual values.
     pub(crate) const BASE: Self = Self {
         fault: "",
+        title: "",
         variation: "brief",
         suffix: |_| String::new(),
         describe: |_, _| String::new(),

@@ -190,7 +190,12 @@ impl Record {
             instance: None,
             step: vec![number],
         };
-        let title = format!("{} {}", finding.rule, finding.members.join(" "));
+        let title = format!(
+            "{} ({}): {}",
+            finding.describe_symptom(),
+            finding.rule,
+            finding.members.join(" ")
+        );
         let failure = Failure::new(Cause::Verify, &finding.message)
             .hint(format!("Reproducer: {}", finding.reproducer));
         let case = TestCase::new(&finding.fault, CaseStatus::Failed);

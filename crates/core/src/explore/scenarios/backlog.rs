@@ -13,6 +13,7 @@ const LOAD_AFTER_RETURN: Duration = Duration::from_secs(4);
 
 pub(in crate::explore) static BACKLOG: Scenario = Scenario {
     fault: "backlog",
+    title: "work piles up",
     describe: |cast, long| match long {
         "" => format!("the return of {} to a large backlog", cast.target),
         _ => format!("the return of {} to a very large backlog", cast.target),

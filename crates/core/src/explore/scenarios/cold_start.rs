@@ -15,6 +15,7 @@ const WRITE_TIME: Duration = Duration::from_secs(2);
 
 pub(in crate::explore) static COLD_START: Scenario = Scenario {
     fault: "cold-start",
+    title: "starts without its server",
     describe: |cast, long| {
         format!(
             "a {long}restart of {} during the first requests of {}",

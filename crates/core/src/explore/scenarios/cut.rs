@@ -7,6 +7,7 @@ use crate::explore::experiments::survey::Survey;
 
 pub(in crate::explore) static CUT: Scenario = Scenario {
     fault: "cut",
+    title: "link is cut",
     describe: |cast, long| {
         format!(
             "a {long}network outage between {} and {}",

@@ -11,6 +11,7 @@ use crate::explore::experiments::target::Cast;
 
 pub(in crate::explore) static EARLY_START: Scenario = Scenario {
     fault: "early-start",
+    title: "client starts first",
     describe: |cast, long| format!("a start of {} {long}before {}", cast.target, cast.other),
     casts: Survey::links,
     group: |survey| Some((survey.all_links_to_backends()?, Form::Long)),

@@ -16,6 +16,7 @@ const FREE_TIME: Duration = Duration::from_secs(2);
 
 pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
     fault: "full-volume",
+    title: "disk is full",
     describe: |cast, _| format!("a full volume of {}", cast.target),
     casts: Survey::stores,
     steps: |cast, _| Script::new([fill_during(cast, [Step::Traffic(FULL_TIME)])], []),

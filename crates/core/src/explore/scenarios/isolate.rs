@@ -7,6 +7,7 @@ use crate::explore::experiments::survey::Survey;
 
 pub(in crate::explore) static ISOLATE: Scenario = Scenario {
     fault: "isolate",
+    title: "is cut off",
     describe: |cast, long| format!("a {long}network outage of {}", cast.target),
     casts: Survey::members_with_peers,
     steps: |cast, _| Script::new([Step::Isolate(cast.target.in_step())], [Step::Heal]),

@@ -7,6 +7,7 @@ use crate::explore::experiments::step::Step;
 
 pub(in crate::explore) static KILL: Scenario = Scenario {
     fault: "kill",
+    title: "crashes",
     describe: |cast, long| match long {
         "" => format!("a kill of {}", cast.target),
         _ => format!("a long outage of {}", cast.target),

@@ -68,6 +68,12 @@ pub fn list_faults(of_links: bool) -> Vec<&'static str> {
     faults
 }
 
+/// What happens to the member or on the link, such as "loses power".
+pub fn describe_fault(fault: &str) -> &'static str {
+    let first = ALL.iter().find(|scenario| scenario.fault == fault);
+    first.map_or("", |scenario| scenario.title)
+}
+
 /// Whether `fault` is tried only with `--write`.
 pub fn needs_work(fault: &str) -> bool {
     ALL.iter()
@@ -86,6 +92,7 @@ mod tests {
         for scenario in ALL {
             assert!(words.insert((scenario.fault, scenario.variation)));
             assert!(!scenario.fault.is_empty() && !scenario.hazards.is_empty());
+            assert_ne!(describe_fault(scenario.fault), "", "{}", scenario.fault);
         }
     }
 

@@ -10,6 +10,7 @@ use crate::explore::experiments::survey::Survey;
 
 pub(in crate::explore) static NEW_ADDRESS: Scenario = Scenario {
     fault: "new-address",
+    title: "gets a new IP",
     describe: |cast, _| format!("a restart of {} at a new address", cast.target),
     casts: Survey::members,
     steps: |cast, _| {

@@ -6,6 +6,7 @@ use crate::explore::experiments::step::Step;
 
 pub(in crate::explore) static PAUSE: Scenario = Scenario {
     fault: "pause",
+    title: "freezes",
     describe: |cast, long| format!("a {long}pause of {}", cast.target),
     // Their sessions and leases expire meanwhile.
     group: |survey| Some((survey.all_inner_clients()?, Form::Long)),

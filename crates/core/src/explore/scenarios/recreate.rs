@@ -7,6 +7,7 @@ use crate::explore::experiments::step::Step;
 
 pub(in crate::explore) static RECREATE: Scenario = Scenario {
     fault: "recreate",
+    title: "is replaced",
     describe: |cast, _| {
         format!(
             "the replacement of {} by a new machine with the same volumes",

@@ -6,6 +6,7 @@ use crate::explore::experiments::step::Step;
 
 pub(in crate::explore) static RESTART: Scenario = Scenario {
     fault: "stop",
+    title: "restarts",
     describe: |cast, _| format!("a restart of {}", cast.target),
     steps: |cast, _| {
         let members = cast.target.in_step();

@@ -7,6 +7,7 @@ use crate::explore::experiments::step::Step;
 
 pub(in crate::explore) static SILENT_KILL: Scenario = Scenario {
     fault: "silent-kill",
+    title: "loses power",
     describe: |cast, long| {
         format!(
             "a {long}power cut of {} that closes no connection",

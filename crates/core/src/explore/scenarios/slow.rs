@@ -10,6 +10,7 @@ use crate::explore::experiments::target::Cast;
 
 pub(in crate::explore) static SLOW: Scenario = Scenario {
     fault: "slow",
+    title: "link is slow",
     describe: |cast, long| format!("a {long}delay between {} and {}", cast.target, cast.other),
     casts: Survey::links,
     group: |survey| Some((survey.all_links_to_backends()?, Form::Long)),

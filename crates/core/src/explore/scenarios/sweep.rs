@@ -15,6 +15,7 @@ use crate::timeline::work::MessageFault;
 
 pub(in crate::explore) static SWEEP_CUT: Scenario = Scenario {
     fault: "sweep-cut",
+    title: "cut at each message",
     describe: |cast, _| describe(cast, MessageFault::Cut),
     steps: |cast, _| write_sweep(cast, MessageFault::Cut),
     effect: Effect::AtMessages(MessageFault::Cut),
@@ -28,6 +29,7 @@ pub(in crate::explore) static SWEEP_CUT: Scenario = Scenario {
 
 pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
     fault: "sweep-hold",
+    title: "each reply is held",
     describe: |cast, _| describe(cast, MessageFault::Hold),
     steps: |cast, _| write_sweep(cast, MessageFault::Hold),
     effect: Effect::AtMessages(MessageFault::Hold),
@@ -39,6 +41,7 @@ pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
 
 pub(in crate::explore) static SWEEP_CLIENT: Scenario = Scenario {
     fault: "sweep-client",
+    title: "client crashes at each message",
     describe: |cast, _| describe(cast, MessageFault::KillClient),
     casts: Survey::links_between_services,
     steps: |cast, _| write_sweep(cast, MessageFault::KillClient),
@@ -52,6 +55,7 @@ pub(in crate::explore) static SWEEP_CLIENT: Scenario = Scenario {
 
 pub(in crate::explore) static SWEEP_SERVER: Scenario = Scenario {
     fault: "sweep-server",
+    title: "server crashes at each message",
     describe: |cast, _| describe(cast, MessageFault::KillServer),
     steps: |cast, _| write_sweep(cast, MessageFault::KillServer),
     effect: Effect::AtMessages(MessageFault::KillServer),

@@ -49,6 +49,7 @@ pub(in crate::explore) static RECREATE_WITH_WAITING_WORK: Scenario = Scenario {
 
 const WAITING_WORK: Scenario = Scenario {
     fault: "waiting-work",
+    title: "work is waiting",
     suffix: |cast| format!(" for {}", cast.other.name),
     casts: Survey::stores_with_workers,
     effect: Effect::Overloads,
