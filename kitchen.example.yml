@@ -191,7 +191,7 @@ suites:
   start: /srv/db/start      # after a start, a reboot or a restore of the machine
   ready: {port: 5432}       # the keys of a wait step; `wait db` alone waits for this
   process: postgres         # for `process: true` of a fault
-  collect: [/var/log/db]    # copied after a failure; or {paths: […], when: always}
+  collect: [/var/log/db]    # stored after a failure; also {unit: db} and {command: ss -tln}
 - name: web1
   roles: [web]
   includes: [host]          # platforms; or excludes

@@ -130,6 +130,23 @@ fn failure_shows_its_cause() {
 }
 
 #[test]
+fn failure_after_a_fault_quotes_only_what_is_new() {
+    let mut sim = project(
+        "echo WARN old setting >> /db.log",
+        &[
+            "{step: pause a, for: 1s}",
+            "sleep 1s",
+            "{step: exec b, command: echo WARN old setting >> /db.log; echo pool is empty >> /db.log}",
+            "{step: exec c, command: 'false'}",
+        ],
+    );
+    sim.kitchen("test --quiet")
+        .exits(10)
+        .prints("b | pool is empty")
+        .prints_no("b | WARN");
+}
+
+#[test]
 fn failure_in_a_healthy_cluster_names_no_cause() {
     let mut sim = project("'true'", &["kill c", "{step: exec a, command: 'false'}"]);
     sim.kitchen("test").exits(10).prints_no("Observed");

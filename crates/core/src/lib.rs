@@ -4,6 +4,7 @@
 pub mod config;
 mod expression;
 pub mod matrix;
+mod news;
 pub mod plan;
 pub mod registry;
 pub mod run;

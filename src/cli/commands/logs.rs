@@ -1,17 +1,20 @@
 //! `kitchen logs`: what `.kitchen/logs/<instance>.ndjson` reports, a line an event
-//! (lib/kitchen/command/logs.rb).
+//! (lib/kitchen/command/logs.rb), and then what the machines have logged themselves.
 
+use std::collections::HashSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banquet_core::inspect;
 use banquet_core::matrix::pattern::regex;
 use banquet_core::matrix::{Instance, SelectError};
 use banquet_core::record::growing::Growing;
 use banquet_core::record::parts::{self, Joined, Part};
 use banquet_system::files::with_extension;
 use clap::Args;
+use futures::StreamExt;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -19,6 +22,7 @@ use crate::cli::args::{Common, Names};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
+use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
 use crate::report::safe;
 
@@ -30,6 +34,9 @@ const DIRECTORY: &str = ".kitchen/logs";
 
 /// Pause between two looks at a file that is followed.
 const LOOK: Duration = Duration::from_millis(200);
+
+/// So many machines are asked for their logs at a time.
+const ASKED_AT_ONCE: usize = 16;
 
 #[derive(Args, Clone, Debug)]
 pub struct Logs {
@@ -76,7 +83,10 @@ pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
             prefix: (files.len() > 1 && !logs.all_sessions).then(|| format!("[{}] ", log.name)),
             ..wanted.clone()
         };
-        let mut tail = Tail::default();
+        let mut tail = Tail {
+            unprinted: log.own.iter().flat_map(inspect::Log::texts).collect(),
+            ..Tail::default()
+        };
         tail.copy(&mut text, &wanted, &mut out)?;
         if logs.follow {
             loop {
@@ -86,6 +96,16 @@ pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
             }
         }
         tail.print(&wanted, &mut out)?;
+        for own in &log.own {
+            let lines = own.texts().filter(|line| tail.unprinted.contains(line));
+            for (index, line) in lines.enumerate() {
+                if index == 0 {
+                    let heading = format!("-----> The end of {} on {}", own.title, log.name);
+                    writeln!(out, "{}", wanted.format_line(&heading))?;
+                }
+                writeln!(out, "{}", wanted.format_line(line))?;
+            }
+        }
     }
     out.flush()?;
     Ok(Exit::Success)
@@ -98,6 +118,8 @@ struct Log {
     /// What was written before and is compressed.
     earlier: Vec<PathBuf>,
     session: Option<String>,
+    /// What its machine has logged until now.
+    own: Vec<inspect::Log>,
 }
 
 impl Log {
@@ -141,11 +163,40 @@ fn chosen(logs: &Logs) -> Result<Vec<Log>, CliError> {
             path: directory.join(&file),
             earlier: paths(parts.remove(&file)),
             session: None,
+            own: Vec::new(),
         };
         log.session = Some(session(logs, &loaded, instance, &log)?);
         Ok(log)
     };
-    selection.members().iter().map(log).collect()
+    let members = selection.members();
+    let mut files: Vec<Log> = members.iter().map(log).collect::<Result<_, CliError>>()?;
+    // The other options ask for events of the kitchen.
+    if logs.format == "text" && !logs.follow && logs.level.is_none() && logs.session_id.is_none() {
+        let own = runtime()?.block_on(read_machines(&loaded, &members));
+        for (file, own) in files.iter_mut().zip(own) {
+            file.own = own;
+        }
+    }
+    Ok(files)
+}
+
+/// A machine that does not answer gives a warning.
+async fn read_machines(
+    loaded: &Loaded,
+    members: &[std::sync::Arc<Instance>],
+) -> Vec<Vec<inspect::Log>> {
+    let readings = members.iter().map(|instance| async move {
+        let Ok(machine) = loaded.session.machine(instance) else {
+            return Vec::new();
+        };
+        machine.read_logs().await.unwrap_or_else(|error| {
+            let reason = error.message;
+            let _ = writeln!(mask::err(), "Only the stored log is shown of {reason}");
+            Vec::new()
+        })
+    });
+    let readings = futures::stream::iter(readings).buffered(ASKED_AT_ONCE);
+    readings.collect().await
 }
 
 /// The session asked for, else the instance's own, else the last in its file.
@@ -208,6 +259,7 @@ fn every(argument: Option<&str>) -> Result<Vec<Log>, CliError> {
             name: name.into_owned(),
             path,
             session: None,
+            own: Vec::new(),
         }
     };
     let mut paths = with_extension(Path::new(DIRECTORY), "ndjson").unwrap_or_default();
@@ -265,7 +317,7 @@ impl Wanted {
     }
 
     /// The line as it is printed; none where it is no event or not wanted.
-    fn shown(&self, line: &[u8]) -> Option<String> {
+    fn shown(&self, line: &[u8], unprinted: &mut HashSet<&str>) -> Option<String> {
         let event: Value = serde_json::from_slice(line).ok()?;
         let text = |key: &str| event.get(key).and_then(Value::as_str);
         event.as_object()?;
@@ -288,24 +340,33 @@ impl Wanted {
             None | Some(Value::Null) => String::new(),
             Some(other) => other.to_string(),
         };
-        let prefix = self.prefix.as_deref().unwrap_or_default();
         // Output that came at once is one event.
         let lines = message.split('\n').map(|line| {
-            if self.terminal {
-                format!("{prefix}{}", safe(line, true))
-            } else {
-                format!("{prefix}{line}")
-            }
+            unprinted.remove(line);
+            self.format_line(line)
         });
         Some(lines.collect::<Vec<_>>().join("\n"))
     }
+
+    fn format_line(&self, line: &str) -> String {
+        let prefix = self.prefix.as_deref().unwrap_or_default();
+        if self.terminal {
+            format!("{prefix}{}", safe(line, true))
+        } else {
+            format!("{prefix}{line}")
+        }
+    }
 }
 
-/// The beginning of a line whose end has not been written yet.
 #[derive(Debug, Default)]
-struct Tail(Vec<u8>);
+struct Tail<'a> {
+    /// The beginning of a line whose end has not been written yet.
+    line: Vec<u8>,
+    /// The lines of the machine's own logs that no event has had.
+    unprinted: HashSet<&'a str>,
+}
 
-impl Tail {
+impl Tail<'_> {
     /// Prints what has been written since the last look.
     fn copy(
         &mut self,
@@ -314,11 +375,11 @@ impl Tail {
         out: &mut impl Write,
     ) -> Result<(), CliError> {
         loop {
-            let read = file.read_until(b'\n', &mut self.0);
+            let read = file.read_until(b'\n', &mut self.line);
             if read.map_err(|error| unreadable(Path::new(DIRECTORY), &error))? == 0 {
                 return Ok(());
             }
-            if self.0.ends_with(b"\n") {
+            if self.line.ends_with(b"\n") {
                 self.print(wanted, out)?;
             }
         }
@@ -326,8 +387,8 @@ impl Tail {
 
     /// Prints the line so far, if it is a whole event, and forgets it.
     fn print(&mut self, wanted: &Wanted, out: &mut impl Write) -> io::Result<()> {
-        let line = wanted.shown(&self.0);
-        self.0.clear();
+        let line = wanted.shown(&self.line, &mut self.unprinted);
+        self.line.clear();
         line.map_or(Ok(()), |line| writeln!(out, "{line}"))
     }
 }

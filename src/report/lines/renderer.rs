@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use banquet_core::event::LOG_NOTE;
 use banquet_core::hashing::{FastMap, FastSet};
 use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
@@ -151,7 +152,7 @@ impl Renderer {
         }
     }
 
-    /// Whether `event` is output of a service or a console, and not of a step or an action.
+    /// Whether `event` is output of a service or a console, or from a log, and not of a step or an action.
     pub fn is_background_output(&mut self, event: &Event) -> bool {
         let EventKind::Printed {
             place,
@@ -161,7 +162,8 @@ impl Renderer {
         else {
             return false;
         };
-        if *stream == Stream::Note && text == SERVICE_OUTPUT_NOTE && place.step.is_empty() {
+        let is_heading = text == SERVICE_OUTPUT_NOTE || text.starts_with(LOG_NOTE);
+        if *stream == Stream::Note && is_heading && place.step.is_empty() {
             self.services.insert(place.clone());
             return true;
         }

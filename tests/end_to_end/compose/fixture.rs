@@ -36,7 +36,7 @@ fn fails_without_a_second_replica() {
             .replace("kill web-1", "kill web"),
     );
     let ran = project.kitchen("test failover --destroy=always").exits(10);
-    ran.complains("Last output of services:").complains("lb | ");
+    ran.complains("From the logs:").complains("lb | ");
     project.kitchen("gc --yes --all").succeeds();
 }
 

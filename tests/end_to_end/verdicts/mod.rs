@@ -8,6 +8,7 @@ pub(crate) mod history;
 pub(crate) mod html;
 pub(crate) mod identities;
 mod judged_again;
+mod logs;
 mod observed;
 pub(crate) mod one_check;
 mod pairs;

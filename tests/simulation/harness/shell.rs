@@ -93,9 +93,13 @@ impl Shell {
                 None => format!("{}\nchecksum\ntime", text.len()),
             });
         }
-        if let (Some(file), Some(_)) = (exec.environment.get("FILE"), exec.environment.get("COUNT"))
-        {
-            return Some(format!("{file}\n{}", self.read_file(file)?));
+        if let Some(separator) = exec.environment.get("SEPARATOR") {
+            let files = exec.environment.get("FILES")?.lines();
+            let show = |file| Some(format!("\n{separator}\n{file}\n{}", self.read_file(file)?));
+            return Some(files.filter_map(show).collect());
+        }
+        if exec.environment.get("UNITS").is_some() {
+            return Some(String::new());
         }
         if exec.command.contains("/proc/net/tcp") {
             let is_loopback = self.with_machine(|it| it.service == Service::LoopbackOnly);

@@ -272,10 +272,14 @@ pub(crate) const SUITE: &[Key] = keys! {
     ready: ANY_MAP;
     /// A regular expression for the processes of the service, for `process: true` of a fault.
     process: Text;
-    /// Paths that are copied to the files of a run that fails; or `{paths: […], when: always}`.
+    /// What is stored with a run that fails: a list of paths, and of maps such as `{unit: nginx}`.
     collect: Either(&[Any, Object(keys! {
         /// Files and directories on the member.
         paths: NAMES;
+        /// One command or a list. Each runs on the member, and its output is stored.
+        command: NAMES;
+        /// One unit of systemd or a list. The journal of each is stored.
+        unit: NAMES;
         /// `failure` or `always`.
         when: Text, default "failure";
     })]);

@@ -24,6 +24,9 @@ pub use failure::{Cause, Failure, FailureKind};
 /// never a passed one.
 pub const NO_TEST: &str = "no test";
 
+/// The start of the note that precedes the lines of a machine's log. Reports keep those off the terminal.
+pub const LOG_NOTE: &str = "the end of ";
+
 /// Something that happened.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Event {

@@ -10,7 +10,7 @@ use super::experiments::script::Phase;
 use super::experiments::writer::{PORT_WAIT, Writer};
 use super::findings::contract::{find_stalled_read, refuse_commands, refuse_page};
 use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab, Observation};
-use super::lab::output::{Shapes, WORKSTATION};
+use super::lab::output::Shapes;
 use super::rules::list_crashed;
 use super::shared::Shared;
 use super::topology::Topology;
@@ -70,7 +70,7 @@ pub(super) async fn measure<'a>(
             runs.push(time_writes(lab, &mut writer, count.min(MAX_TIMED_WRITES)).await?);
         }
     }
-    let usual_lines = runs.iter().flat_map(|run| run.output.before_fault.shapes());
+    let usual_lines = runs.iter().flat_map(|run| run.output.shapes_before_fault());
     Ok(Baseline {
         usual_lines: usual_lines.cloned().collect(),
         writer,
@@ -118,7 +118,7 @@ pub(super) async fn start_old_release<'a>(
         )
     })?;
     writer.setup_time = writer.setup_time.max(began.elapsed());
-    let usual_lines = runs.iter().flat_map(|run| run.output.before_fault.shapes());
+    let usual_lines = runs.iter().flat_map(|run| run.output.shapes_before_fault());
     baseline.usual_lines.extend(usual_lines.cloned());
     Ok(writer)
 }
@@ -307,9 +307,8 @@ fn explain_failure(
         return Some(refuse_commands(problem));
     }
     let settings = &writer.stack.settings;
-    let first = [WORKSTATION.to_owned()];
     let runs = [seen].into_iter().chain(earlier.iter().rev());
-    let output = runs.flat_map(|run| run.output.before_fault.quote(&first));
+    let output = runs.flat_map(|run| run.output.quote_setup());
     let output: Vec<String> = output.map(|line| format!("  {line}")).collect();
     let (summary, detail, advice) = match trace.repetitions(Phase::Health).filter(|checks| !checks.passed) {
         Some(checks) if checks.has_hung => (
@@ -370,11 +369,10 @@ fn advise_on_first_check(writer: &Writer<'_>) -> String {
     advice
 }
 
-/// The `output` has the lines of the user's commands before those of the services.
 fn explain_setup(seen: &Observation, mut failure: Failure, mut output: Vec<String>) -> Failure {
     output.retain(|line| !failure.hints.contains(line) && !failure.quotes(line));
     if !output.is_empty() {
-        failure.hints = [vec!["Last output:".into()], output, failure.hints].concat();
+        failure.hints = [vec!["From the logs:".into()], output, failure.hints].concat();
     }
     failure.cause = failure.cause.max(Cause::Converge);
     failure.prefixed(if seen.trace.last_phase() == Phase::Prepare {

@@ -14,7 +14,7 @@ use crate::{Session, plan, state};
 
 /// An instance with its state.
 pub struct Machine<'a> {
-    session: &'a Session,
+    pub(super) session: &'a Session,
     pub instance: &'a Arc<Instance>,
     /// A copy in memory: changes are not written.
     pub state: State,
@@ -80,7 +80,7 @@ impl Machine<'_> {
         context
     }
 
-    fn lacks_machine(&self) -> bool {
+    pub(super) fn lacks_machine(&self) -> bool {
         let driver = self
             .session
             .registry()
@@ -112,12 +112,7 @@ impl Machine<'_> {
             .session
             .registry()
             .builtin_driver(&self.instance.driver.name);
-        if let Some(services) = driver.and_then(|driver| driver.services()) {
-            let variables = services.variables(&self.context(Kind::Driver)).await;
-            let mut gather = Gather::default();
-            gather.tree(&variables.map_err(|error| self.name_in(error))?);
-            self.session.secrets().learn(gather);
-        }
+        self.learn_service_secrets().await?;
         // The transport would wait for minutes for a machine whose hypervisor has ended.
         if let Some(driver) = driver.filter(|it| it.hypervisor().is_some()) {
             let context = self.context(Kind::Driver);
@@ -133,6 +128,19 @@ impl Machine<'_> {
         let connecting = transport.connect(&context, &self.state);
         let connected = self.within_limit(Kind::Transport, connecting).await;
         connected.map_err(|error| self.name_in(error))
+    }
+
+    /// Adds the secrets in the variables of its cluster's services to those of the session.
+    pub(super) async fn learn_service_secrets(&self) -> Result<()> {
+        let registry = self.session.registry();
+        let driver = registry.builtin_driver(&self.instance.driver.name);
+        if let Some(services) = driver.and_then(|driver| driver.services()) {
+            let variables = services.variables(&self.context(Kind::Driver)).await;
+            let mut gather = Gather::default();
+            gather.tree(&variables.map_err(|error| self.name_in(error))?);
+            self.session.secrets().learn(gather);
+        }
+        Ok(())
     }
 
     /// Puts the name of the instance in front of a plugin's error.

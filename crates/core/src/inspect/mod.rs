@@ -9,6 +9,7 @@
 mod doctor;
 mod garbage;
 mod listing;
+mod logs;
 mod machine;
 mod newer_files;
 mod preflight;
@@ -18,6 +19,7 @@ mod status;
 mod unknown_keys;
 mod validation;
 
+pub use crate::run::logs::machine::Log;
 pub use doctor::{Diagnosis, Doctor};
 pub use listing::{ClusterRow, InstanceRow, class_name};
 pub use machine::Machine;

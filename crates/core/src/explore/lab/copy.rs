@@ -10,7 +10,7 @@ use tokio::time::{Instant, interval, interval_at};
 use tokio_util::sync::CancellationToken;
 
 use super::capacity::{LoadMeter, SAMPLE_TIME};
-use super::output::{Output, WORKSTATION};
+use super::output::Output;
 use super::template::Layout;
 use super::trace::Trace;
 use crate::Session;
@@ -320,10 +320,11 @@ impl<'a> Lab<'a> {
             }
         }
         let subject = shared.record.borrow_mut().new_subject(name);
+        let checks = shared.stack.check.iter().chain(&shared.stack.work);
         let mut seen = Observation {
             subject,
             trace,
-            output: Output::default(),
+            output: Output::new(checks.map(ToString::to_string).collect()),
             load: LoadMeter::default(),
         };
         let (sender, entries) = std::sync::mpsc::channel();
@@ -351,7 +352,8 @@ impl<'a> Lab<'a> {
                 () = cancel.cancelled(), if !stop.soon.is_cancelled() => stop.soon.cancel(),
                 () = shared.options.stop.now.cancelled(), if !stop.now.is_cancelled() => stop.now.cancel(),
                 Some(event) = events.recv() => {
-                    seen.add_event(&event.kind);
+                    seen.trace.add_event(&event.kind);
+                    seen.output.add_event(&event, &seen.trace);
                     self.follow(&event.kind, &seen.trace, &mut activity, name);
                     shared.record.borrow_mut().add_event(&seen.subject, event);
                 }
@@ -362,6 +364,7 @@ impl<'a> Lab<'a> {
         }
         seen.load.sample(started.elapsed());
         seen.trace.entries = entries.try_iter().collect();
+        seen.output.add_outages(&seen.trace);
         for (_, report) in seen.trace.work_reports() {
             shared.add_read_sizes(&report.most_lines);
         }
@@ -411,34 +414,6 @@ impl<'a> Lab<'a> {
                 activity.step.clone_from(message);
             }
             _ => {}
-        }
-    }
-}
-
-impl Observation {
-    fn add_event(&mut self, event: &EventKind) {
-        self.trace.add_event(event);
-        self.output.enter_round(self.trace.last_round());
-        if let EventKind::HeartbeatSampled { samples, place } = event
-            && !self.trace.is_writers(&place.step)
-            && self.trace.last_phase() >= Phase::Recovery
-        {
-            for error in samples.iter().filter_map(|sample| sample.error.as_ref()) {
-                self.output.add_error(error);
-            }
-        }
-        if let EventKind::Printed {
-            place,
-            stream: Stream::Out | Stream::Err,
-            text,
-        } = event
-        {
-            let suite = place
-                .instance
-                .as_ref()
-                .and_then(|name| self.trace.suite(name));
-            self.output
-                .add_line(suite.unwrap_or(WORKSTATION), self.trace.last_phase(), text);
         }
     }
 }

@@ -31,14 +31,27 @@ pub struct Service {
     pub(in crate::matrix) ready_keys: Map,
     /// The pattern for `process: true` of a fault.
     pub process: Option<String>,
-    /// Paths that are copied to the files of a run that fails.
-    pub collect: Vec<String>,
-    /// Whether they are copied after a run that passes too.
-    pub collects_always: bool,
+    pub(crate) collect: Vec<Collection>,
     /// Whether `--mutate` leaves the member alone, because its suite has `mutate: false`.
     pub is_exempt_from_mutation: bool,
     /// The name of the suite in the file, if `count` has numbered it.
     pub(crate) base_suite: Option<String>,
+}
+
+/// One entry of `collect`.
+#[derive(Clone, Debug)]
+pub(crate) struct Collection {
+    pub source: Collected,
+    /// Whether it is stored after a run that passes too.
+    pub is_always: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Collected {
+    Path(String),
+    Command(String),
+    /// The journal of a unit of systemd.
+    Unit(String),
 }
 
 /// One suite on one platform.

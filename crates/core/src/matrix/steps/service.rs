@@ -9,7 +9,7 @@ use super::options::OPTION_KEYS;
 use crate::config::count::BASE_NAME;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
-use crate::matrix::model::instance::Service;
+use crate::matrix::model::instance::{Collected, Collection, Service};
 use crate::matrix::model::options::StepOptions;
 use crate::matrix::model::step::{Action, Step};
 use crate::matrix::model::time_limit::TimeLimit;
@@ -56,20 +56,33 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
     service.base_suite = node.get(BASE_NAME).and_then(Node::as_str).map(String::from);
     service.process = fields.process_pattern("process");
     service.is_exempt_from_mutation = fields.take("mutate").is_some() && !fields.flag("mutate");
-    collect(&mut fields, &mut service);
+    service.collect = read_collections(&mut fields);
     service
 }
 
-/// `collect: [PATH, …]`, or `collect: {paths: […], when: always}`.
-fn collect(fields: &mut Fields<'_, '_>, service: &mut Service) {
-    if fields
-        .take("collect")
-        .is_none_or(|it| it.as_map().is_none())
-    {
-        service.collect = fields.texts("collect").unwrap_or_default();
-    } else if let Some(mut inner) = fields.inner("collect") {
-        service.collect = inner.texts("paths").unwrap_or_default();
-        service.collects_always = inner.one_of("when", &["failure", "always"]) == Some("always");
-        inner.finish("`collect`");
+/// `collect` is one entry or a list, and each entry is a path or a map.
+fn read_collections(fields: &mut Fields<'_, '_>) -> Vec<Collection> {
+    let mut collections = Vec::new();
+    let keys = fields.inner_keys("collect");
+    for entry in fields.take("collect").map_or(&[][..], Node::one_or_many) {
+        let mut sources = Vec::new();
+        let mut is_always = false;
+        if let Some(map) = entry.as_map() {
+            let mut inner = fields.other(map, keys);
+            let mut read = |key| inner.texts(key).into_iter().flatten();
+            sources.extend(read("paths").map(Collected::Path));
+            sources.extend(read("command").map(Collected::Command));
+            sources.extend(read("unit").map(Collected::Unit));
+            is_always = inner.one_of("when", &["failure", "always"]) == Some("always");
+            inner.finish("`collect`");
+        } else if let Some(path) = entry.as_str() {
+            // A template can leave an entry empty.
+            sources.extend((!path.trim().is_empty()).then(|| Collected::Path(path.into())));
+        } else {
+            fields.wrong::<()>("collect", entry, "a path, or a map such as `{unit: nginx}`");
+        }
+        let to_collection = |source| Collection { source, is_always };
+        collections.extend(sources.into_iter().map(to_collection));
     }
+    collections
 }

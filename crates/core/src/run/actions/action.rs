@@ -16,6 +16,7 @@ use crate::run::engine::job::{BESIDE, Job};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::stalled::blame_stall;
 use crate::run::engine::work::Work;
+use crate::run::logs::quoting::quote_logs;
 use crate::run::members::member::Member;
 use crate::run::members::ports::access::Access;
 use crate::run::members::ports::plugins::local_tool;
@@ -160,9 +161,18 @@ async fn hooked(
     if scope.step.is_empty()
         && let Err(failure) = ended
     {
-        ended = Err(explain_idle_systemd(job, Some(member), failure)
+        let mut failure = explain_idle_systemd(job, Some(member), failure)
             .boxed()
-            .await);
+            .await;
+        if work.action.form.user_code().is_some()
+            && failure.may_pass()
+            && failure.cause != Cause::Infrastructure
+        {
+            failure = quote_logs(job, Some(member), began, &[], failure)
+                .boxed()
+                .await;
+        }
+        ended = Err(failure);
     }
     let ended = match ended {
         Ok(()) if work.action.form.removes_member => member.forget(),

@@ -1,22 +1,25 @@
-//! Brings files of members to the workstation: the step `fetch`, and `collect` of a suite.
+//! Brings files and output of members to the workstation: the step `fetch`, and `collect` of a suite.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Discard};
+use banquet_sdk::{Connection, Discard, Exec};
 use banquet_sdk_tools::shell::Commands;
 use banquet_system::private;
+use banquet_system::process::Collect;
 use banquet_system::tasks::spawn_blocking;
 use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};
-use crate::matrix::TimeLimit;
+use crate::matrix::{Collected, TimeLimit};
 use crate::record::MaskedCopy;
 use crate::record::collected::{self, ORIGINALS, UNRECORDED};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::logs::journal;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
+use crate::run::members::runner::Runner;
 
 /// Reports link so many files of one path. For more, they link the directory.
 const LINKED: usize = 20;
@@ -97,6 +100,18 @@ pub(crate) async fn collect_path(
         }
         return Err(failure);
     }
+    publish(job, member, &below, name, scope).await
+}
+
+/// Masks the file or directory `name` that has arrived in `below`, and adds it to the files of the run.
+async fn publish(
+    job: &Job<'_>,
+    member: &Member,
+    below: &Path,
+    name: &str,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let arrival = originals_directory(job, below)?;
     let parent = directory(job, below)?;
     let (original, target) = (arrival.join(name), parent.join(name));
     let secrets = job.run.kitchen.secrets.clone();
@@ -104,7 +119,7 @@ pub(crate) async fn collect_path(
     published
         .map_err(std::io::Error::other)
         .and_then(|result| result)
-        .map_err(|error| Failure::new(Cause::Infrastructure, format!("store {path}: {error}")))?;
+        .map_err(|error| Failure::new(Cause::Infrastructure, format!("store {name}: {error}")))?;
     let mut files = Vec::new();
     list(&parent.join(name), &mut files);
     if files.len() > LINKED {
@@ -131,43 +146,128 @@ fn list(path: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
+/// What `collect` of `member` asks for after a run that has `passed` or not.
+fn list_wanted(member: &Member, passed: bool) -> impl Iterator<Item = &Collected> {
+    let collections = member.instance.service.collect.iter();
+    collections
+        .filter(move |collection| collection.is_always || !passed)
+        .map(|collection| &collection.source)
+}
+
 /// The members whose `collect` applies to a run that has `passed` or not.
-pub(crate) fn sources<'a>(job: &'a Job<'_>, passed: bool) -> Vec<&'a Member> {
-    let wanted = job
-        .task
-        .subject
-        .members()
-        .iter()
-        .filter(|it| !it.service.collect.is_empty() && (it.service.collects_always || !passed));
-    wanted
-        .filter_map(|it| job.members.named(&it.name))
-        .filter(|it| it.lives())
+pub(crate) fn sources<'a>(job: &'a Job<'_>, passed: bool) -> Vec<(&'a Member, Vec<&'a Collected>)> {
+    let instances = job.task.subject.members().iter();
+    instances
+        .filter_map(|instance| job.members.named(&instance.name))
+        .map(|member| (member, list_wanted(member, passed).collect::<Vec<_>>()))
+        .filter(|(member, wanted)| !wanted.is_empty() && member.lives())
         .collect()
 }
 
-/// A path that cannot be copied gives a warning.
-pub(crate) async fn collect(job: &Job<'_>, members: Vec<&Member>) {
+/// What cannot be collected gives a warning.
+pub(crate) async fn collect(job: &Job<'_>, sources: Vec<(&Member, Vec<&Collected>)>) {
     let _ = job
-        .for_each(members, |member| collect_one(job, member).map(Ok))
+        .for_each(sources, |(member, wanted)| {
+            collect_from(job, member, wanted).map(Ok)
+        })
         .await;
 }
 
-async fn collect_one(job: &Job<'_>, member: &Member) {
-    let scope = Scope::new(&job.run.stop.soon).within(Some(&TimeLimit::new(
-        Duration::from_secs(120),
-        "that of `collect`",
-    )));
-    for path in &member.instance.service.collect {
-        let copy = async {
-            let connection = connect_member(job, member, &scope).await?;
-            collect_path(job, member, &*connection, path, &scope).await
+async fn collect_from(job: &Job<'_>, member: &Member, wanted: Vec<&Collected>) {
+    let limit = TimeLimit::new(Duration::from_secs(120), "that of `collect`");
+    let mut commands = 0;
+    for source in wanted {
+        // Each has its own time, so that a command that hangs costs no other evidence.
+        let scope = &Scope::new(&job.run.stop.soon).within(Some(&limit));
+        let result = match source {
+            Collected::Path(path) => {
+                let copy = async {
+                    let connection = connect_member(job, member, scope).await?;
+                    collect_path(job, member, &*connection, path, scope).await
+                };
+                scope.limit(path, copy).await
+            }
+            Collected::Command(command) => {
+                commands += 1;
+                let name = format!("command-{commands}.txt");
+                collect_command(job, member, command, &name, scope).await
+            }
+            Collected::Unit(unit) => collect_unit(job, member, unit, scope).await,
         };
-        if let Err(failure) = scope.limit(path, copy).await {
-            job.warn(&format!(
-                "`collect` of {}: {}",
-                member.instance.name, failure.message
-            ))
-            .await;
+        if let Err(failure) = result {
+            let name = &member.instance.name;
+            job.warn(&format!("`collect` of {name}: {}", failure.message))
+                .await;
         }
     }
+}
+
+/// Stores its output whatever its exit code is, and also if it does not end: `systemctl status` fails
+/// exactly when it is of interest.
+async fn collect_command(
+    job: &Job<'_>,
+    member: &Member,
+    command: &str,
+    name: &str,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let output = Collect::default();
+    let run = async {
+        let runner = Runner::new(job, Some(member), scope).await?;
+        let exec = Exec::new(runner.prepare(command)?);
+        Ok(runner.exec(exec, &output).await?)
+    };
+    let status = scope.limit(command, run).await;
+    let ending = match &status {
+        Ok(status) => format!("exit code {}", status.0),
+        Err(failure) => failure.message.clone(),
+    };
+    let (out, err) = output.into_parts();
+    let text = format!("$ {}\n{out}{err}({ending})\n", command.trim_end());
+    store_text(job, member, name, &text, scope).await?;
+    status.map(drop)
+}
+
+async fn collect_unit(
+    job: &Job<'_>,
+    member: &Member,
+    unit: &str,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let output = Collect::default();
+    let read = async {
+        let connection = connect_member(job, member, scope).await?;
+        Ok(connection.exec(&journal::read_unit(unit), &output).await?)
+    };
+    let status = scope.limit(unit, read).await?;
+    let (out, err) = output.into_parts();
+    if out.is_empty() {
+        let reason = if status.success() {
+            "it has no lines of that unit. Check its name"
+        } else {
+            err.trim_end()
+        };
+        let message = format!(
+            "nothing was read from the journal of {unit}: {reason}. Without systemd, collect a path or a `command`."
+        );
+        return Err(Failure::new(Cause::Verify, message));
+    }
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "@.-".contains(letter);
+    let name = format!("unit-{}.log", unit.replace(|letter| !is_plain(letter), "_"));
+    store_text(job, member, &name, &out, scope).await
+}
+
+async fn store_text(
+    job: &Job<'_>,
+    member: &Member,
+    name: &str,
+    text: &str,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let below = Path::new(&member.instance.name);
+    private::write(
+        &originals_directory(job, below)?.join(name),
+        text.as_bytes(),
+    )?;
+    publish(job, member, below, name, scope).await
 }

@@ -25,6 +25,7 @@ use crate::run::fault::address_book::AddressBook;
 use crate::run::fault::ledger::Ledger;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::kitchen::Run;
+use crate::run::logs::table::LogTable;
 use crate::run::members::member::Member;
 use crate::run::members::ports::table::PortTable;
 use crate::run::members::roster::Members;
@@ -62,6 +63,7 @@ pub(crate) struct Job<'a> {
     pub stalls: Stalls,
     pub recorder: Arc<Recorder>,
     pub monitor: ClusterMonitor,
+    pub logs: Arc<LogTable>,
     pub log_marks: LogMarks,
     pub baselines: Baselines,
     pub converges: ConvergeLog,
@@ -187,6 +189,7 @@ impl<'a> Job<'a> {
             stalls: Stalls::start(clock),
             recorder,
             monitor: ClusterMonitor::default(),
+            logs: Arc::default(),
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),
             converges: ConvergeLog::default(),

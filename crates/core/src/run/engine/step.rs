@@ -80,9 +80,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Arc<Step>, scope: &Scope) -> R
         let failure = explain_idle_systemd(job, cx.member(), failure)
             .boxed()
             .await;
-        return Err(explain_failure(job, step.suite.as_deref(), failure)
-            .boxed()
-            .await);
+        return Err(explain_failure(job, failure).boxed().await);
     }
     checkpoints::step_passed(job, step);
     job.converges.step_passed(step);

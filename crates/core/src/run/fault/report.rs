@@ -15,6 +15,13 @@ pub(super) async fn report_set(
     scope: &Scope,
 ) {
     let took = started.elapsed();
+    let members = broken
+        .instances()
+        .filter_map(|name| job.members.named(name));
+    let suites = members
+        .map(|member| member.instance.suite.clone())
+        .collect();
+    job.logs.book().add_strike(suites, job.clock.now(), took);
     checkpoints::delimit_fault(job).await;
     checkpoints::fault_set(job, broken, &scope.step);
     job.send(EventKind::FaultSet {

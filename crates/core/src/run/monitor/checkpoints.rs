@@ -7,7 +7,6 @@ use banquet_sdk::monitor::Effort;
 use banquet_sdk::{Placement, Services};
 use futures::FutureExt;
 
-use super::cause::print_logs_for_exploration;
 use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
@@ -21,6 +20,7 @@ use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::fault::link_effect::PeerSet;
+use crate::run::logs::reading::read_before_step;
 use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
 use crate::run::services::health::{is_service, service_driver};
@@ -82,6 +82,11 @@ pub(crate) async fn with_monitor(
 }
 
 pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
+    begin_watching(job, number).await;
+    read_before_step(job, number).boxed().await;
+}
+
+async fn begin_watching(job: &Job<'_>, number: usize) {
     let monitor = &job.monitor;
     monitor.tracks().step = vec![number];
     monitor.tracks().step_starts.push((job.clock.now(), number));
@@ -113,7 +118,6 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     } else {
         monitor.request(Depth::Monitors);
     }
-    print_logs_for_exploration(job).boxed().await;
     // The driver has waited for the health of its services.
     for member in job.members.living().filter(|it| is_service(job, it)) {
         if member

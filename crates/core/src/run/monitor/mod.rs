@@ -14,4 +14,4 @@ mod sampler;
 pub(crate) mod state;
 mod systemd;
 mod traffic;
-mod units;
+pub(crate) mod units;

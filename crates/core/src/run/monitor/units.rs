@@ -30,17 +30,27 @@ pub(crate) async fn read_units<'a>(job: &'a Job<'_>, mut members: Vec<&'a Member
         .await;
 }
 
-fn may_have_units(job: &Job<'_>, member: &Member) -> bool {
+pub(crate) fn can_run_commands(job: &Job<'_>, member: &Member) -> bool {
+    let name = &member.instance.name;
+    job.ledger.silenced(name).is_none() && job.monitor.tracks().member(name).is_running()
+}
+
+pub(crate) fn may_have_units(job: &Job<'_>, member: &Member) -> bool {
     let instance = &member.instance;
     let is_candidate = {
         let mut tracks = job.monitor.tracks();
         let track = tracks.member(&instance.name);
-        (track.has_init || !track.has_monitor) && !track.lacks_systemd && track.is_running()
+        (track.has_init || !track.has_monitor) && !track.lacks_systemd
     };
-    is_candidate
-        && member.lives()
+    is_candidate && is_reachable_machine(job, member)
+}
+
+/// Whether it is a running machine of its own, on which the kitchen can run a script for `sh`.
+pub(crate) fn is_reachable_machine(job: &Job<'_>, member: &Member) -> bool {
+    let instance = &member.instance;
+    member.lives()
         && instance.shell() == Shell::Posix
-        && job.ledger.silenced(&instance.name).is_none()
+        && can_run_commands(job, member)
         && !job.is_workstation(instance)
         && !job
             .registry()

@@ -13,8 +13,6 @@ use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 
-const OUTPUT_HEADING: &str = "Last output of services:";
-
 const START_LIMIT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(100);
 
@@ -135,27 +133,14 @@ pub(crate) async fn check_services(job: &Job<'_>) -> Result<(), Failure> {
     job.services.check_exits()
 }
 
-/// Explains the failure of a step: by the exit of a service, or with the last output of services.
-pub(crate) async fn explain_failure(
-    job: &Job<'_>,
-    suite: Option<&str>,
-    failure: Failure,
-) -> Failure {
+/// Explains the failure of a step by the exit of a service, if there was one.
+pub(crate) async fn explain_failure(job: &Job<'_>, failure: Failure) -> Failure {
     if !failure.may_pass() {
         return failure;
     }
     match check_services(job).await {
         Err(exit) if exit.message == failure.message => exit,
         Err(exit) => exit.hint(format!("The step failed with: {}", failure.message)),
-        Ok(()) => {
-            let mut lines = job.services.last_output(suite);
-            lines.retain(|line| !failure.quotes(line));
-            // A step inside of this one may have added it.
-            if lines.is_empty() || failure.hints.iter().any(|it| it == OUTPUT_HEADING) {
-                return failure;
-            }
-            let indented = lines.iter().map(|line| format!("  {line}"));
-            failure.hint(OUTPUT_HEADING).with_hints(indented)
-        }
+        Ok(()) => failure,
     }
 }

@@ -6,20 +6,19 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::{Health, Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream};
-use banquet_sdk_tools::tool::shorten_line;
-use banquet_system::escapes;
 use banquet_system::tasks::join_all;
 
 use super::health::{is_service, learn_secrets, may_be_down, observe_health, service_driver};
 use super::policies::track_kept_policy;
-use super::table::ServiceTable;
 use crate::event::{EventKind, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
 use crate::run::fault::restarts;
+use crate::run::logs::table::LogTable;
 use crate::run::members::member::Member;
+use crate::run::observers::clock::Clock;
 
 /// The pause before a service that does not run is looked at again.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -125,7 +124,8 @@ impl Reader<'_> {
         let mut cx = quiet_context(job, member);
         cx.output = Arc::new(Recording {
             printed: Printed::new(&job.run.sink, place, &scope),
-            table: job.services.clone(),
+            logs: job.logs.clone(),
+            clock: job.clock,
             suite: member.instance.suite.clone(),
         });
         let state = member.state();
@@ -135,22 +135,21 @@ impl Reader<'_> {
     }
 }
 
-/// Sends lines as events, and keeps the last ones for failures.
+/// Sends lines as events, and keeps them for failures.
 struct Recording {
     printed: Printed,
-    table: Arc<ServiceTable>,
+    logs: Arc<LogTable>,
+    clock: Clock,
     suite: String,
 }
 
 #[async_trait]
 impl Output for Recording {
     async fn line(&self, line: Line) {
-        if !line.text.trim().is_empty() {
-            // Masked before it is shortened: the masker would not know a part of a secret.
-            let masked = self.printed.sink.secrets.mask(&line.text);
-            self.table
-                .add_line(&self.suite, shorten_line(&escapes::shown(&masked)));
-        }
+        let masked = self.printed.sink.secrets.mask(&line.text);
+        self.logs
+            .book()
+            .add_line(&self.suite, self.clock.now(), &masked);
         self.printed.line(line).await;
     }
 }

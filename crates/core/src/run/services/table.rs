@@ -1,6 +1,6 @@
 //! What a job knows about its services.
 
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use banquet_sdk::project_copy::CommandGuard;
@@ -11,10 +11,6 @@ use tokio_util::sync::CancellationToken;
 use super::addresses::AddressClaims;
 use crate::event::Failure;
 use crate::run::mutex::locked;
-
-/// A failure shows this many lines of each of this many services.
-const SHOWN_LINES: usize = 5;
-const SHOWN_SERVICES: usize = 4;
 
 /// Services are named by their suites.
 #[derive(Default)]
@@ -55,9 +51,6 @@ struct Facts {
     /// Each [`Excuse`] holds a reference.
     excuses: HashMap<String, Arc<()>>,
     first_exit: Option<Failure>,
-    /// The last lines of each, with the number of the last one among all lines.
-    tails: HashMap<String, (u64, VecDeque<String>)>,
-    lines: u64,
 }
 
 impl ServiceTable {
@@ -160,30 +153,6 @@ impl ServiceTable {
     pub fn check_exits(&self) -> Result<(), Failure> {
         locked(&self.facts).first_exit.clone().map_or(Ok(()), Err)
     }
-
-    pub fn add_line(&self, suite: &str, line: String) {
-        let facts = &mut *locked(&self.facts);
-        facts.lines += 1;
-        let (last, tail) = facts.tails.entry(suite.into()).or_default();
-        *last = facts.lines;
-        if tail.len() == SHOWN_LINES {
-            tail.pop_front();
-        }
-        tail.push_back(line);
-    }
-
-    /// The last lines of the service `first`, and of those that printed most recently.
-    pub fn last_output(&self, first: Option<&str>) -> Vec<String> {
-        let facts = locked(&self.facts);
-        let mut tails: Vec<_> = facts.tails.iter().collect();
-        tails.sort_by_key(|(suite, (last, _))| {
-            (Some(suite.as_str()) != first, std::cmp::Reverse(*last))
-        });
-        let shown = tails.into_iter().take(SHOWN_SERVICES);
-        shown
-            .flat_map(|(suite, (_, tail))| tail.iter().map(move |line| format!("{suite} | {line}")))
-            .collect()
-    }
 }
 
 fn set_member(set: &mut HashSet<String>, suite: &str, is_member: bool) {
@@ -191,20 +160,5 @@ fn set_member(set: &mut HashSet<String>, suite: &str, is_member: bool) {
         set.insert(suite.into());
     } else {
         set.remove(suite);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn last_output_prefers_the_named_service_and_then_the_most_recent() {
-        let table = ServiceTable::default();
-        for suite in ["a", "b", "c", "d", "e", "f", "b"] {
-            table.add_line(suite, "x".into());
-        }
-        let expected = ["a | x", "b | x", "b | x", "f | x", "e | x"];
-        assert_eq!(table.last_output(Some("a")), expected);
     }
 }

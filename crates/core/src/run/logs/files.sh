@@ -1,0 +1,47 @@
+# shellcheck shell=sh
+# Prints the name and the last $COUNT lines of at most five logs, each after a line with $SEPARATOR.
+# $FILES has a path on each line, and a directory stands for its newest file. If $SEARCH is set, the
+# logs that were written in the last hour follow, the newest first.
+# shellcheck disable=SC2012 # Only `ls` sorts by time everywhere.
+
+list_named() {
+    printf '%s\n' "$FILES" | while IFS= read -r file; do
+        [ ! -d "$file" ] || file=$file/$(ls -t "$file" | head -n 1)
+        [ ! -f "$file" ] || printf '%s\n' "$file"
+    done
+}
+
+# The logs of the system and its installers repeat the journal, or the kitchen's own commands.
+list_found() {
+    {
+        find /srv /var/log -xdev -maxdepth 3 -type f \( -name log -o -name '*[._]log' -o -name '*.err' -o -name nohup.out \)
+        ls -l /proc/[0-9]*/fd/2 | sed -n 's|^[^>]*> /|/|p' | sort -u
+    } | grep -Ev '^/dev/|^/var/log/(alternatives|apt/|audit/|auth|bootstrap|cloud-init|cron|daemon|dnf|dpkg|fontconfig|hawkey|kern|unattended|user|yum)' |
+        while IFS= read -r file; do
+            find "$file" -prune -type f -size +0 -mmin -60
+        done | {
+        set --
+        while IFS= read -r file; do
+            set -- "$@" "$file"
+        done
+        [ $# = 0 ] || ls -t "$@"
+    }
+}
+
+{
+    list_named
+    [ -z "$SEARCH" ] || list_found
+} 2>/dev/null | {
+    shown=
+    count=0
+    while [ "$count" -lt 5 ] && IFS= read -r file; do
+        case $shown in *"|$file|"*) continue ;; esac
+        [ -r "$file" ] || continue
+        shown="$shown|$file|"
+        count=$((count + 1))
+        printf '\n%s\n%s\n' "$SEPARATOR" "$file"
+        # It drops a line that the limit of bytes has cut, in which the masker could miss a secret.
+        { echo; tail -c 262144 "$file"; } | tail -c 262144 | tail -n +2 | tail -n "$COUNT"
+    done
+}
+exit 0
