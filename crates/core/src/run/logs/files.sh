@@ -2,7 +2,7 @@
 # Prints the name and the last $COUNT lines of at most five logs, each after a line with $SEPARATOR.
 # $FILES has a path on each line, and a directory stands for its newest file. If $SEARCH is set, the
 # logs that were written in the last hour follow, the newest first.
-# shellcheck disable=SC2012 # Only `ls` sorts by time everywhere.
+# shellcheck disable=SC2010,SC2012 # Only `ls` sorts by time and reads links everywhere.
 
 list_named() {
     printf '%s\n' "$FILES" | while IFS= read -r file; do
@@ -11,12 +11,13 @@ list_named() {
     done
 }
 
-# The logs of the system and its installers repeat the journal, or the kitchen's own commands.
+# Other files of a sandbox can be the workstation's, so those outside of /srv count only while a process
+# writes to them. The logs of the system repeat the journal, or the kitchen's own commands.
 list_found() {
     {
-        find /srv /var/log -xdev -maxdepth 3 -type f \( -name log -o -name '*[._]log' -o -name '*.err' -o -name nohup.out \)
-        ls -l /proc/[0-9]*/fd/2 | sed -n 's|^[^>]*> /|/|p' | sort -u
-    } | grep -Ev '^/dev/|^/var/log/(alternatives|apt/|audit/|auth|bootstrap|cloud-init|cron|daemon|dnf|dpkg|fontconfig|hawkey|kern|unattended|user|yum)' |
+        find /srv -xdev -maxdepth 3 -type f \( -name log -o -name '*[._]log' -o -name nohup.out \)
+        ls -l /proc/[0-9]*/fd | grep -E '^l.w.*( 2 -> /|[/._]log$)' | sed 's|^[^>]*> ||' | sort -u
+    } | grep -Ev '^/dev/|^/var/log/(audit/|auth|cron|daemon|kern|unattended|user)' |
         while IFS= read -r file; do
             find "$file" -prune -type f -size +0 -mmin -60
         done | {
