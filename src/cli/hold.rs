@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use banquet_core::Session;
 use banquet_core::matrix::Selection;
 use banquet_core::plan::Subject;
-use banquet_core::record::{HeldFailure, Hold, HoldEnd, HoldPrompt};
+use banquet_core::run::{HeldFailure, Hold, HoldEnd, HoldPrompt};
 use banquet_core::state::{Found, HoldMarker, Lock};
 use banquet_sdk::async_trait;
 

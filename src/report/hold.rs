@@ -3,8 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_core::plan::and_more;
-use banquet_core::record::{HeldFailure, HoldEnd, OpenPort};
-use banquet_core::run::Place;
+use banquet_core::run::{HeldFailure, HoldEnd, OpenPort, Place};
 use banquet_sdk::wording;
 
 use super::lines::line::{Level, Line, paragraph, word};

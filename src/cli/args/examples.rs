@@ -17,7 +17,7 @@ Examples:
   kitchen test                            everything; removes the machines that passed
   kitchen test shop-debian-12 --destroy=never
                                           keep the machines, to look at them
-  kitchen test --hold=10m                 wait at the first failure, with faults in force
+  kitchen test --hold=10m                 look around at the first failure
   kitchen test --no-recreate --resume     go on at the step that failed
   kitchen test --reuse                    skip steps whose inputs have not changed
   kitchen test shop --from 3 --until failover

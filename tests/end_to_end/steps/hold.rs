@@ -55,6 +55,19 @@ fn other_commands_look_around_and_heal_ends_the_hold() {
 }
 
 #[test]
+fn fault_that_a_test_has_requested_stays_too() {
+    let project = failing("{step: run, command: 'kitchen step app-host kill db; false'}");
+    let running = project.start("test --hold").until(HOLDING);
+    assert!(!is_healed(&project));
+    running
+        .signal("TERM")
+        .wait()
+        .exits(10)
+        .complains("`kill db` on db-host");
+    assert!(is_healed(&project));
+}
+
+#[test]
 fn hold_ends_at_its_limit_and_leaves_nothing_in_the_record() {
     let project = failing(IN_DURING);
     project

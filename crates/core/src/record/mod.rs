@@ -5,7 +5,6 @@
 pub(crate) mod collected;
 mod follower;
 pub mod growing;
-mod hold;
 mod inbox;
 mod joined;
 pub mod late_secrets;
@@ -29,7 +28,6 @@ use serde::{Deserialize, Serialize};
 use crate::state::Format;
 
 pub use follower::Follower;
-pub use hold::{HeldFailure, Hold, HoldEnd, HoldPrompt, OpenPort};
 pub use inbox::{Inbox, StopRequest};
 pub use masked::MaskedCopy;
 pub use printed::line;

@@ -6,10 +6,10 @@ use banquet_macros::async_trait;
 use banquet_sdk::Output;
 use banquet_sdk::names::RunId;
 
+use super::engine::hold::prompt::Hold;
 use super::mutation::MutatedRun;
 use super::search_cache::SearchCache;
 use crate::event::{Decision, Shard};
-use crate::record::Hold;
 
 /// For [`Session::start_controlled`](crate::Session::start_controlled).
 #[derive(Clone, Default)]

@@ -32,6 +32,7 @@ pub(crate) use actions::hook_settings::check as check_hook;
 pub use control::{Approver, Control};
 pub use engine::dispatcher::RunHandle;
 pub(crate) use engine::dispatcher::start;
+pub use engine::hold::prompt::{HeldFailure, Hold, HoldEnd, HoldPrompt, OpenPort};
 pub use events::summary::{SubjectSummary, Summary};
 pub(crate) use kitchen::Kitchen;
 pub use kitchen::{Options, Stop};

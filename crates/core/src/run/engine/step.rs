@@ -62,6 +62,9 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Arc<Step>, scope: &Scope) -> R
         Some(command) => perform_on_workstation(behavior, command, cx).boxed().await,
         None => perform_action(behavior, cx).await,
     };
+    if let Err(failure) = &result {
+        scope.prepare_hold(failure);
+    }
     if let Some(index) = span {
         job.record(&scope.step, Observed::SpanEnded { index });
     }

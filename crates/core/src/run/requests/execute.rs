@@ -10,6 +10,7 @@ use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
 use crate::plan::title::title;
 use crate::plan::{Facts, Planner};
+use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::job::Job;
 use crate::run::engine::node::RunNode;
 use crate::run::engine::scope::Scope;
@@ -95,13 +96,22 @@ impl<'a> Requester<'a> {
         // A test that goes on without its fault proves nothing, whether it passes or fails.
         let failure = locked(&self.failure).take();
         if let Some(failure) = failure.as_ref().or(result.as_ref().err()) {
-            self.scope.hold_at(failure);
+            self.hold_at(failure).await;
         }
         let undone = undo_requested(self.job, &self.faults, self.scope).await;
         let failures = [failure, undone.err()].into_iter().flatten();
         let failures = failures.map(|failure| failure.with_verdict(false));
         let failure = failures.chain(result.err()).reduce(Failure::or_worse);
         failure.map_or(Ok(()), Err)
+    }
+
+    /// Looks for a signal first. After the hold, the one that has ended it would pass for the cause.
+    async fn hold_at(&self, failure: &Failure) {
+        if self.scope.hold.is_armed() {
+            self.scope.prepare_hold(failure);
+            let blamed = blame_cancellation(self.job, self.scope, Err(failure.clone())).await;
+            self.scope.hold_at(blamed.as_ref().err().unwrap_or(failure));
+        }
     }
 
     pub async fn refuse_invalid(&self, message: String, hints: Vec<String>) -> StepReply {

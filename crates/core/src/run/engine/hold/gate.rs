@@ -8,8 +8,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::prompt::Hold;
 use crate::event::{Cause, Failure};
-use crate::record::Hold;
 
 /// Each scope has a clone. The default never closes.
 #[derive(Clone, Debug, Default)]

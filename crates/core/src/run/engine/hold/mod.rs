@@ -5,4 +5,5 @@
 //! Meanwhile `wait` runs beside the executor, tells the caller's `prompt`, and opens the gate again.
 
 pub(crate) mod gate;
+pub(crate) mod prompt;
 pub(crate) mod wait;

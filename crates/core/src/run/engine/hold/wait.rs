@@ -8,11 +8,11 @@ use futures::future::BoxFuture;
 use tokio::time::{sleep, timeout};
 
 use super::gate::{FirstFailure, HoldGate};
+use super::prompt::{HeldFailure, Hold, HoldEnd};
 use crate::event::Failure;
 use crate::matrix::StepNode;
 use crate::plan::Item;
 use crate::plan::title::title;
-use crate::record::{HeldFailure, Hold, HoldEnd};
 use crate::run::engine::job::Job;
 use crate::run::fault::entry::describe_fault;
 use crate::run::members::ports::opening::open_all_ports;

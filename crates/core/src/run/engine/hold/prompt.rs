@@ -11,10 +11,10 @@ use crate::event::Failure;
 /// Lets a run wait at its first failure, before any fault is undone.
 #[derive(Clone)]
 pub struct Hold {
-    pub(crate) limit: Duration,
-    pub(crate) prompt: Arc<dyn HoldPrompt>,
+    pub(super) limit: Duration,
+    pub(super) prompt: Arc<dyn HoldPrompt>,
     /// Whether a subject has used it. A run holds only once.
-    pub(crate) is_taken: Arc<AtomicBool>,
+    pub(super) is_taken: Arc<AtomicBool>,
 }
 
 impl Hold {
