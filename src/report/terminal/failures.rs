@@ -119,7 +119,8 @@ fn describe_group(progress: &Progress, group: &[Account<'_>], more: More<'_>) ->
     if failed.place.step.is_empty() && first.output.iter().any(|line| asks_for_terminal(line)) {
         lines.push(indent(NO_TERMINAL));
     }
-    if !first.output.is_empty() && !matches!(more, More::Above) {
+    let has_output = first.output.iter().any(|line| !line.trim().is_empty());
+    if has_output && !matches!(more, More::Above) {
         lines.push("  Last output:".into());
         let output = first.output.iter();
         lines.extend(output.map(|line| indent(&indent(&safe(line, false)))));

@@ -126,6 +126,28 @@ suites: [{name: app}]",
     );
 }
 
+#[needs("sandbox")]
+#[test]
+fn wait_quotes_the_answer_and_names_a_port_on_loopback() {
+    let project = Project::copy_of("fixtures/hello-db");
+    let on_loopback = "LocalAddr => '127.0.0.1', LocalPort";
+    project.write(
+        "app/db",
+        &project.read("app/db").replace("LocalPort", on_loopback),
+    );
+    let file = project.read("kitchen.yml");
+    let short = "http: :8080/\n    timeout: 3s";
+    project.write("kitchen.yml", &file.replace("http: :8080/", short));
+    let ran = project
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .complains("The answer said: db:6379 does not answer")
+        .complains("db listens there only on its loopback address");
+    assert!(!ran.err.contains("The `start` of web1"), "{}", ran.err);
+    // The members have logged nothing, and the workstation's /var/log is not theirs.
+    assert!(!ran.err.contains("From the logs"), "{}", ran.err);
+}
+
 #[needs("compose", "curl")]
 #[test]
 fn failure_quotes_the_lost_id_and_no_polls() {

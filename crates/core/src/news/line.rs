@@ -29,6 +29,14 @@ const PROBLEM_WORDS: [&str; 21] = [
 const METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
 /// How the frames of a stack begin in common languages.
 const FRAME_STARTS: [&str; 4] = ["at ", "File \"", "from ", "raise "];
+/// Parts of the lines that an SSH server prints about the kitchen's own logins.
+const LOGIN_PHRASES: [&str; 5] = [
+    "Accepted password for ",
+    "Accepted publickey for ",
+    "Disconnected from user ",
+    "Received disconnect from ",
+    "syslogin_perform_logout",
+];
 const SHAPE_WORDS: usize = 30;
 const SHAPE_LETTERS: usize = 200;
 /// A shorter word, or one with fewer digits, would occur in lines about other things.
@@ -93,7 +101,7 @@ pub(super) enum Topic {
     Event,
     /// A request of somebody else that has failed.
     FailedRequest,
-    /// A request of the kitchen's own checks, or any that has succeeded.
+    /// A request or a login of the kitchen itself, or any request that has succeeded.
     Poll,
     /// A frame of a stack, or another continuation of the line before.
     Detail,
@@ -107,6 +115,9 @@ pub(super) fn classify(line: &str, checks: &str) -> Topic {
         && (!is_problem || FRAME_STARTS.iter().any(|start| trimmed.starts_with(start)))
     {
         return Topic::Detail;
+    }
+    if LOGIN_PHRASES.iter().any(|phrase| line.contains(phrase)) {
+        return Topic::Poll;
     }
     let has_method = words(line).any(|word| METHODS.contains(&word));
     let is_own = list_paths(line).any(|path| checks.contains(path));

@@ -30,7 +30,7 @@ pub(crate) struct Circumstances {
     pub well_until: u64,
     /// Whether the cluster is known to have worked then. Otherwise an old problem can be the cause.
     pub has_worked: bool,
-    /// Lines before it belong to an earlier round, and are left out.
+    /// Lines before it belong to an earlier round, and are left out unless they have an id.
     pub round_began: u64,
     /// The time of the step that has failed.
     pub step: Range<u64>,
@@ -65,6 +65,8 @@ struct Entry<'a> {
     pattern: &'a Pattern,
     topic: Topic,
     is_new: bool,
+    /// Whether it was printed in the last round.
+    is_current: bool,
     /// Whether a planned outage explains all of its lines.
     is_noise: bool,
 }
@@ -93,15 +95,13 @@ impl<'a> News<'a> {
                 .collect();
             let strikes = merge_times(strikes);
             for (shape, pattern) in patterns {
-                if pattern.last().at.micros < circumstances.round_began {
-                    continue;
-                }
                 entries.push(Entry {
                     member,
                     shape,
                     pattern,
                     topic: classify(&pattern.last().text, &circumstances.checks),
                     is_new: !old.contains(shape) && !usual.contains(shape),
+                    is_current: pattern.last().at.micros >= circumstances.round_began,
                     // A single line can be the one with which a client gives up.
                     is_noise: lies_within(pattern, &strikes)
                         || (pattern.count > 1 && lies_within(pattern, &disturbed)),
@@ -164,9 +164,18 @@ impl<'a> News<'a> {
         if quotes.is_empty() && has_met_outage {
             add_problems(&mut quotes, &|entry| entry.is_new);
         }
+        let is_involved = |member: &str| {
+            first.iter().any(|name| name == member)
+                || quotes.iter().any(|quote| quote.member == member)
+        };
         let events = self.group(first, |entry| {
             // Without a healthy time to compare with, the lines about sound work look new too.
-            let is_routine = has_ids && !has_worked && entry.pattern.count > 1;
+            let is_routine = !has_worked
+                && if has_ids {
+                    entry.pattern.count > 1
+                } else {
+                    !quotes.is_empty() && !is_involved(entry.member)
+                };
             entry.topic == Topic::Event && entry.is_new && !entry.is_noise && !is_routine
         });
         let room = if quotes.is_empty() {
@@ -236,7 +245,11 @@ impl<'a> News<'a> {
         is_wanted: impl Fn(&Entry<'a>) -> bool,
     ) -> Vec<Vec<&Entry<'a>>> {
         let mut members = indexmap::IndexMap::<&str, Vec<_>>::new();
-        for entry in self.entries.iter().filter(|entry| is_wanted(entry)) {
+        for entry in self
+            .entries
+            .iter()
+            .filter(|entry| entry.is_current && is_wanted(entry))
+        {
             members.entry(entry.member).or_default().push(entry);
         }
         members.sort_by_cached_key(|member, _| !first.iter().any(|name| name == member));

@@ -125,6 +125,24 @@ fn own_polls_and_sound_requests_are_left_out() {
 }
 
 #[test]
+fn earlier_rounds_and_own_logins_are_left_out() {
+    let book = book(
+        "11 lb WARN server web2 is down
+         11 web connection refused
+         21 db Accepted publickey for kitchen from 10.0.0.1
+         39 web connection refused",
+    );
+    let circumstances = Circumstances {
+        round_began: 12 * SECOND,
+        ..after_outage()
+    };
+    assert_eq!(
+        quote(&book, circumstances),
+        ["web | connection refused (2 times)"]
+    );
+}
+
+#[test]
 fn damaged_id_is_found_behind_a_flood() {
     let mut book = book(
         "1 db FATAL: the database system is starting up

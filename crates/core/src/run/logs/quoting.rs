@@ -31,15 +31,13 @@ pub(crate) async fn quote_logs(
     if job.run.control.is_exploration() {
         return failure;
     }
-    let (healthy_until, outages) = job
-        .recorder
-        .read(|evidence| (find_end_of_health(evidence), list_outages(&evidence.faults)));
+    let healthy_until = job.recorder.read(find_end_of_health);
     let circumstances = Circumstances {
         well_until: healthy_until.unwrap_or(began),
         has_worked: healthy_until.is_some(),
-        round_began: 0,
+        round_began: job.recorder.read(find_last_round),
         step,
-        outages,
+        outages: job.recorder.read(|evidence| list_outages(&evidence.faults)),
         ids: find_ids(&failure.message),
         checks: describe_checks(job),
     };
@@ -83,6 +81,25 @@ fn find_end_of_health(evidence: &Evidence) -> Option<u64> {
     let mut checks = passed.filter(|check| check.timing != Timing::LastProbe);
     let first = checks.next()?;
     Some(checks.next().map_or(first.began, |_| first.ended))
+}
+
+/// The start of the last fault before which the cluster has got over an earlier one, as a check has shown.
+fn find_last_round(evidence: &Evidence) -> u64 {
+    let mut passes: Vec<u64> = evidence
+        .observations
+        .iter()
+        .filter(|check| check.failure.is_none() && check.timing != Timing::LastProbe)
+        .map(|check| check.ended)
+        .collect();
+    passes.sort_unstable();
+    let rounds = evidence.faults.windows(2).filter(|pair| {
+        let passed = passes.partition_point(|ended| *ended <= pair[1].from);
+        let last_pass = passes[..passed].last();
+        pair[0].class != FaultClass::Converge
+            && pair[0].until.is_some_and(|until| until <= pair[1].from)
+            && last_pass.is_some_and(|ended| *ended > pair[0].from)
+    });
+    rounds.map(|pair| pair[1].from).next_back().unwrap_or(0)
 }
 
 /// The keys of all checks as text.

@@ -18,6 +18,7 @@ use crate::run::logs::quoting::quote_logs;
 use crate::run::logs::reading::{Suspect, keep_evidence};
 use crate::run::members::member::Member;
 use crate::timeline::members::Change;
+use crate::timeline::traffic::FaultClass;
 use crate::verdict::rules::evidence::Evidence;
 use crate::verdict::rules::members::{attribute_failure, is_cause_of_failure, list_unit_failures};
 use crate::verdict::text::count_of;
@@ -52,19 +53,14 @@ pub(crate) async fn explain(
         return failure;
     }
     let refusals = examine(job, is_weak_pass).await;
+    let loopback_ports = find_loopback_ports(job, &refusals);
     let (mut failure, findings) = job.recorder.read(|evidence| {
         let member = member.map(|member| member.instance.name.as_str());
-        let findings = list_findings(evidence, refusals, (began, failed_at));
+        let findings = list_findings(evidence, refusals, &loopback_ports, (began, failed_at));
         (attribute_failure(evidence, member, failure), findings)
     });
-    if let Some(faults) = failed_at
-        .filter(|_| failure.verdict)
-        .map(|it| job.ledger.at(it))
-        .filter(|it| !it.is_empty())
-    {
-        failure
-            .hints
-            .push(format!("Faults at that time: {}.", faults.join("; ")));
+    if let Some(moment) = failed_at.filter(|_| failure.verdict) {
+        failure.hints.extend(describe_faults(job, moment));
     }
     if is_weak_pass && findings.is_empty() {
         return failure;
@@ -76,6 +72,27 @@ pub(crate) async fn explain(
         .collect();
     let failure = quote_logs(job, member, began, &suspects, failure).await;
     failure.with_hints(suggest_login(job, &suspects))
+}
+
+/// The faults that were in force at `moment`, or else the last one before it.
+fn describe_faults(job: &Job<'_>, moment: u64) -> Option<String> {
+    let faults = job.ledger.at(moment);
+    if !faults.is_empty() {
+        return Some(format!("Faults at that time: {}.", faults.join("; ")));
+    }
+    job.recorder.read(|evidence| {
+        let mut spans = evidence.faults.iter();
+        let last = spans.rfind(|span| span.class != FaultClass::Converge)?;
+        let tenths = moment.checked_sub(last.until?)? / 100_000;
+        let when = match tenths {
+            0 => "just before".into(),
+            _ => format!(
+                "{} earlier",
+                wording::time(Duration::from_millis(tenths * 100))
+            ),
+        };
+        Some(format!("The last fault, `{}`, ended {when}.", last.text))
+    })
 }
 
 /// For a failure of the whole run. It is explained unless it is that of a step, and the record gets the logs.
@@ -107,9 +124,20 @@ async fn examine(job: &Job<'_>, is_complete: bool) -> Vec<Refusal> {
     refusals
 }
 
+/// The ports of `refusals` that are open, but only for the server itself.
+fn find_loopback_ports(job: &Job<'_>, refusals: &[Refusal]) -> HashSet<(String, u16)> {
+    let mut tracks = job.monitor.tracks();
+    refusals
+        .iter()
+        .map(|refusal| (refusal.server.clone(), refusal.port))
+        .filter(|(server, port)| tracks.member(server).loopback_ports.contains(port))
+        .collect()
+}
+
 fn list_findings(
     evidence: &Evidence,
     refusals: Vec<Refusal>,
+    loopback_ports: &HashSet<(String, u16)>,
     (began, failed_at): (u64, Option<u64>),
 ) -> Vec<Finding> {
     let mut by_port: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -172,11 +200,12 @@ fn list_findings(
         // The failure itself tells of a refusal that the kitchen or a local test has met.
         refusals.retain(|it| it.last_at > began && it.client.is_some());
         if !refusals.is_empty() {
-            let text = describe_refusals(
-                evidence,
-                &refusals,
-                &format!("on port {port} of {}", evidence.plan.suite_of(&instance)),
-            );
+            let server = evidence.plan.suite_of(&instance);
+            let place = format!("on port {port} of {server}");
+            let mut text = describe_refusals(evidence, &refusals, &place);
+            if loopback_ports.contains(&(instance.clone(), port)) {
+                text += &format!("; {server} listens there only on its loopback address");
+            }
             findings.push(Finding {
                 suspect: Suspect {
                     instance,

@@ -30,7 +30,7 @@ pub(super) struct MemberTrack {
     may_exit: bool,
     /// Each with the number of connections that it had accepted at the reading.
     ports: Option<BTreeMap<u16, u64>>,
-    loopback_ports: BTreeSet<u16>,
+    pub loopback_ports: BTreeSet<u16>,
 }
 
 impl MemberTrack {

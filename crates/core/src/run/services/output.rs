@@ -37,6 +37,7 @@ pub(crate) async fn with_service_output<T>(job: &Job<'_>, work: impl Future<Outp
             job,
             member,
             position,
+            backlog_at: Some(job.clock.now()),
         })
         .collect();
     if readers.is_empty() {
@@ -69,6 +70,8 @@ struct Reader<'a> {
     job: &'a Job<'a>,
     member: &'a Member,
     position: OutputPosition,
+    /// Set until it has the lines of the start, which count as printed at this moment and not in the first step.
+    backlog_at: Option<u64>,
 }
 
 impl Reader<'_> {
@@ -76,6 +79,8 @@ impl Reader<'_> {
     async fn follow(&mut self) {
         self.announce().await;
         Box::pin(track_kept_policy(self.job, self.member)).await;
+        let _ = self.read(false).await;
+        self.backlog_at = None;
         loop {
             let _ = self.read(true).await;
             let mut is_finished_job = false;
@@ -126,6 +131,7 @@ impl Reader<'_> {
             printed: Printed::new(&job.run.sink, place, &scope),
             logs: job.logs.clone(),
             clock: job.clock,
+            backlog_at: self.backlog_at,
             suite: member.instance.suite.clone(),
         });
         let state = member.state();
@@ -140,6 +146,7 @@ struct Recording {
     printed: Printed,
     logs: Arc<LogTable>,
     clock: Clock,
+    backlog_at: Option<u64>,
     suite: String,
 }
 
@@ -147,9 +154,8 @@ struct Recording {
 impl Output for Recording {
     async fn line(&self, line: Line) {
         let masked = self.printed.sink.secrets.mask(&line.text);
-        self.logs
-            .book()
-            .add_line(&self.suite, self.clock.now(), &masked);
+        let at = self.backlog_at.unwrap_or_else(|| self.clock.now());
+        self.logs.book().add_line(&self.suite, at, &masked);
         self.printed.line(line).await;
     }
 }

@@ -1,6 +1,7 @@
 //! `wait`: its keys and its description. `poll` probes a machine, and `service` a Compose service.
 
 mod condition;
+mod hints;
 mod listeners;
 mod log_file;
 mod poll;
@@ -230,7 +231,7 @@ impl Execute for Wait {
         };
         let stalled = cx.evidence().time_lost_to_stalls();
         if stalled == 0 || !matches!(failure.cause, Cause::Verify | Cause::Timeout) {
-            return Err(hint_at_start(cx, failure));
+            return Err(failure);
         }
         Err(Box::pin(self.check_again(cx, failure, stalled)).await)
     }
@@ -249,22 +250,6 @@ impl Execute for Wait {
             },
             _ => own,
         }
-    }
-}
-
-/// Users expect the suite's `start` to run after its converge.
-fn hint_at_start(cx: StepContext<'_>, failure: Failure) -> Failure {
-    let is_unstarted = |it: &&Member| {
-        !it.instance.service.start.is_empty() && !cx.evidence().has_disturbed(&it.instance.name)
-    };
-    // Outside of a numbered step, an earlier command may have run it.
-    let is_planned = !cx.scope.step.is_empty() && !cx.faults().is_requested();
-    match cx.member().filter(is_unstarted) {
-        Some(member) if is_planned && failure.cause == Cause::Verify => failure.hint(format!(
-            "The `start` of {} runs only when the member comes back, as after `reboot`. Its converge must start the service the first time.",
-            member.instance.suite
-        )),
-        _ => failure,
     }
 }
 

@@ -8,6 +8,7 @@ use banquet_sdk_tools::shell::{Commands, stop_on_error_or_false};
 use banquet_system::process::Collect;
 
 use super::condition::Probe;
+use super::hints;
 use super::listeners::is_loopback_only;
 use super::log_file;
 use crate::step::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_url};
@@ -65,6 +66,7 @@ pub(crate) async fn wait(
         link,
         wanted,
         addresses,
+        last_reply: None,
     };
     if scope.is_single_probe {
         return match scope.limit(&step.text, waiter.look(LOOK)).await? {
@@ -72,7 +74,9 @@ pub(crate) async fn wait(
             Look::Holds | Look::OldLine => Ok(()),
         };
     }
-    waiter.poll(interval, &step.text).await?;
+    if let Err(failure) = waiter.poll(interval, &step.text).await {
+        return Err(hints::explain(cx, failure, waiter.last_reply.as_deref()));
+    }
     waiter.check_listeners().await;
     Ok(())
 }
@@ -201,6 +205,8 @@ struct Waiter<'a> {
     wanted: Wanted,
     /// The addresses with which `wanted` was expanded.
     addresses: AddressSnapshot,
+    /// The body of the answer to the last request, if there was one.
+    last_reply: Option<String>,
 }
 
 impl Waiter<'_> {
@@ -340,6 +346,7 @@ impl Waiter<'_> {
                     }
                 };
                 let answer = async { http::ask(stream?, question).await }.await;
+                self.last_reply = answer.as_ref().ok().map(|answer| answer.body.clone());
                 answer
                     .map_or_else(
                         |error| Some(error.message),
