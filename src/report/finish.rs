@@ -44,6 +44,8 @@ impl Report {
         }
         self.flush();
         if !program {
+            // Many annotations would push the failures off the last screen.
+            self.report_to_server();
             self.print_failures(&verdict);
         }
         if !plain {
@@ -62,9 +64,6 @@ impl Report {
             };
             let text = format!("{name} is finished. ({})", minutes(duration));
             self.say(event, &text, &[]);
-        }
-        if !program {
-            self.report_to_server();
         }
         self.flush();
         self.settle();
