@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::contact::{Contact, contact_after, contact_during};
 use super::evidence::{Evidence, FaultSpan, Observation};
+use super::span_index::SpanIndex;
 use super::traffic::{Measurements, has_tested_shutdown, has_witness};
 use crate::matrix::{WarningCode, WeakPass};
 use crate::timeline::checks::Timing;
@@ -121,10 +122,11 @@ impl<'a> Checks<'a> {
         let observations = self
             .not_before(spans)
             .filter(|check| check.timing != Timing::Recovery && is_selected(&check.step));
-        Contact::best(observations.flat_map(|it| {
-            spans
-                .iter()
-                .map(|span| contact_during(&self.evidence.plan, &self.measurements, it, span))
+        let index = SpanIndex::new(spans);
+        Contact::best(observations.flat_map(|check| {
+            index
+                .relevant_to(check)
+                .map(|span| contact_during(&self.evidence.plan, &self.measurements, check, span))
         }))
     }
 
@@ -217,9 +219,10 @@ impl<'a> Checks<'a> {
                 contact => contact,
             };
         }
+        let index = SpanIndex::new(spans);
         let later = self.not_before(spans).flat_map(|check| {
-            spans
-                .iter()
+            index
+                .relevant_to(check)
                 .map(move |span| contact_after(plan, &self.measurements, check, span))
         });
         Contact::best(later.chain(std::iter::once_with(|| self.best_contact(spans, |_| true))))

@@ -19,6 +19,7 @@ pub(crate) mod mutation;
 pub(crate) mod plan;
 mod promises;
 mod silences;
+mod span_index;
 mod spans;
 pub(crate) mod stalls;
 pub(crate) mod statistics;

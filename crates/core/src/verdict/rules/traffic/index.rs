@@ -1,5 +1,6 @@
 //! Arranges the entries of a timeline for the questions of the rules.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use banquet_sdk::monitor::{PacketCounts, Protocol};
@@ -10,7 +11,7 @@ use crate::timeline::{Observed, Period};
 use crate::verdict::rules::evidence::{Evidence, FaultSpan, Observation};
 
 /// The sum of the periods that overlap a window.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Activity<'a> {
     pub links: BTreeMap<(Node<'a>, Node<'a>), PacketCounts>,
     pub lookups: BTreeMap<Node<'a>, Lookups>,
@@ -41,6 +42,8 @@ pub(crate) struct Measurements<'a> {
     answers: HashMap<u64, BTreeMap<Answer, Vec<&'a Observation>>>,
     /// By the index of the fault: the traffic of all its time.
     fault_activities: HashMap<usize, Activity<'a>>,
+    /// By the start and the end of a check. It has only the checks during which several faults began.
+    check_activities: HashMap<(u64, u64), Activity<'a>>,
     evidence: &'a Evidence,
     pub(super) dependencies: Dependencies<'a>,
 }
@@ -58,6 +61,7 @@ impl<'a> Measurements<'a> {
             periods,
             answers: HashMap::new(),
             fault_activities: HashMap::new(),
+            check_activities: HashMap::new(),
             evidence,
         };
         let spans = evidence
@@ -68,7 +72,16 @@ impl<'a> Measurements<'a> {
         index.fault_activities = spans
             .filter_map(|(number, it)| Some((number, index.activity(it.period())?)))
             .collect();
+        let mut starts: Vec<u64> = evidence.faults.iter().map(|span| span.from).collect();
+        starts.sort_unstable();
+        let faults_before = |moment: u64| starts.partition_point(|start| *start < moment);
         for observation in &evidence.observations {
+            let Observation { began, ended, .. } = *observation;
+            if faults_before(ended) > faults_before(began) + 1
+                && let Some(activity) = index.activity(Period::new(began, ended))
+            {
+                index.check_activities.insert((began, ended), activity);
+            }
             if let Some((question, answer)) = Self::answer_of(observation) {
                 index
                     .answers
@@ -84,6 +97,15 @@ impl<'a> Measurements<'a> {
 
     pub(super) fn activity_under(&self, fault: &FaultProperties) -> Option<&Activity<'a>> {
         self.fault_activities.get(&fault.index)
+    }
+
+    /// The traffic of all the time of `check`. `None` if nothing was measured then.
+    pub(super) fn activity_during(&self, check: &Observation) -> Option<Cow<'_, Activity<'a>>> {
+        let window = Period::new(check.began, check.ended);
+        match self.check_activities.get(&(check.began, check.ended)) {
+            Some(activity) => Some(Cow::Borrowed(activity)),
+            None => self.activity(window).map(Cow::Owned),
+        }
     }
 
     fn answer_of(observation: &Observation) -> Option<(u64, Answer)> {

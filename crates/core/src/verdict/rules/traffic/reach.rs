@@ -78,7 +78,7 @@ fn follow_check<'m, 'a>(
     let is_quick = observation.ended.saturating_sub(observation.began) < SHORTEST_TIMEOUT;
     let whole = Period::new(observation.began, observation.ended);
     let window = Period::new(window.began.max(whole.began), window.ended.min(whole.ended));
-    let whole = measurements.activity(whole)?;
+    let whole = measurements.activity_during(observation)?;
     let mut reach = Reach {
         measurements,
         observation,
