@@ -31,6 +31,18 @@ fn long_message_and_name_are_masked_and_then_shortened_in_every_report() {
 }
 
 #[test]
+fn terminal_shows_a_shortened_message_once() {
+    let message = "an order is missing\\n".repeat(1000);
+    let mut sim = Simulation::default();
+    sim.steps_with(
+        &format!("verifier: {{name: dummy, cases: [{{name: export, status: failed, message: \"{message}\"}}]}}"),
+        &["verify a"],
+    );
+    let ran = sim.kitchen("test").exits(10);
+    assert_eq!(ran.err.matches("bytes left out").count(), 1);
+}
+
+#[test]
 fn expression_past_its_limit_fails_the_step_and_the_machines_are_removed() {
     let each = "{{#each peers.role.web}}".repeat(3);
     let command = format!("{each}{}{}", "x".repeat(300_000), "{{/each}}".repeat(3));

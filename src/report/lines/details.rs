@@ -45,9 +45,13 @@ pub fn checks_idempotence(subject: &Subject, step: &[usize]) -> bool {
         })
 }
 
-/// Whether `message` has the name of a test and its reason.
+/// Whether `message` has the name of a test and its reason. Only the beginning of the reason is
+/// compared, because two long texts are shortened at different places.
 pub fn quotes_test(message: &str, name: &str, reason: Option<&str>) -> bool {
-    message.contains(&format!("{name}: {}", reason.unwrap_or_default()))
+    const COMPARED_BYTES: usize = 2000;
+    let reason = reason.unwrap_or_default();
+    let beginning = &reason[..reason.floor_char_boundary(COMPARED_BYTES)];
+    message.contains(&format!("{name}: {beginning}"))
 }
 
 /// Whether a line of output is a line of a test's `reason`, also as a comment of TAP.
