@@ -5,7 +5,7 @@ use banquet_test_kit::measure::{Table, pair, processor, time};
 use crate::project;
 
 /// The highest ratio that counts as linear. Quadratic growth gives 100.
-const LINEAR_RATIO: f64 = 15.0;
+pub const LINEAR_RATIO: f64 = 15.0;
 
 /// Compares `plan` of a chaos schedule of `faults` faults with that of a tenth of them.
 pub fn chaos_schedule(table: &mut Table, runs: usize, faults: usize) {

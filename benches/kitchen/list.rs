@@ -74,17 +74,7 @@ fn warnings(table: &mut Table, runs: usize) {
 fn complete(table: &mut Table, runs: usize) {
     let (suites, platforms) = (names("s", 43), names("p", 40));
     let project = project::with_config(&format!("platforms:\n{platforms}suites:\n{suites}"));
-    // As the script of `kitchen completions bash` asks.
-    let ask = || {
-        let mut command = project.command("-- kitchen login s1");
-        command
-            .env("KITCHEN_COMPLETE", "bash")
-            .env("_CLAP_IFS", "\n")
-            .env("_CLAP_COMPLETE_INDEX", "2")
-            .env("_CLAP_COMPLETE_COMP_TYPE", "9")
-            .env("_CLAP_COMPLETE_SPACE", "true");
-        command
-    };
+    let ask = || project::complete(&project);
     let output = ask().output().expect("names");
     let output = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.contains("s1-p1"), "{output}");

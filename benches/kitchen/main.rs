@@ -27,6 +27,7 @@ mod reuse;
 mod sandbox;
 mod serve;
 mod simulated;
+mod tenfold;
 mod terraform;
 #[cfg(feature = "winrm")]
 mod winrm;
@@ -35,7 +36,7 @@ mod workload;
 use banquet_test_kit::measure::Table;
 
 const GROUPS: &str = "ansible compose delay docker dummy explore faults growth list metal monitor no-route openstack qemu \
-    record report reuse sandbox scale serve simulated sites terraform winrm workload";
+    record report reuse sandbox scale serve simulated sites tenfold terraform winrm workload";
 
 fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");
@@ -60,6 +61,9 @@ fn main() {
     if wanted("growth") {
         growth::chaos_schedule(&mut table, runs, size(1_000_000));
         growth::top_level_steps(&mut table, runs, size(4_000));
+    }
+    if cfg!(target_os = "linux") && wanted("tenfold") {
+        tenfold::measure(&mut table, smoke);
     }
     if wanted("record") {
         report::record(&mut table, runs * 5);

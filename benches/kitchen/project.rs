@@ -42,6 +42,32 @@ pub fn on_one_processor(project: &Project, line: &str) -> Command {
     command
 }
 
+/// Asks for the names that begin with `s1`, as the script of `kitchen completions bash` does.
+pub fn complete(project: &Project) -> Command {
+    let mut command = project.command("-- kitchen login s1");
+    command
+        .env("KITCHEN_COMPLETE", "bash")
+        .env("_CLAP_IFS", "\n")
+        .env("_CLAP_COMPLETE_INDEX", "2")
+        .env("_CLAP_COMPLETE_COMP_TYPE", "9")
+        .env("_CLAP_COMPLETE_SPACE", "true");
+    command
+}
+
+/// Adds `count` copies of the project's only run.
+pub fn copy_run(project: &Project, count: usize) {
+    let directory = project.path().join(".kitchen/runs");
+    let mut runs = directory.read_dir().expect("runs");
+    let first = runs.next().expect("a run").expect("a run").path();
+    for number in 1..=count {
+        let copy = directory.join(format!("{number:036}"));
+        std::fs::create_dir(&copy).expect("a directory");
+        for name in ["events.ndjson", "verdict.json"] {
+            std::fs::hard_link(first.join(name), copy.join(name)).expect("a link");
+        }
+    }
+}
+
 /// `count` names that begin with `prefix`, as items of a list.
 pub fn names(prefix: &str, count: usize) -> String {
     (1..=count)

@@ -89,21 +89,7 @@ pub fn latency(table: &mut Table, lines: usize) {
 pub fn list(table: &mut Table, runs: usize, stored: usize) {
     let project = running("");
     project.kitchen("test").succeeds();
-    let directory = project.path().join(".kitchen/runs");
-    let first = directory
-        .read_dir()
-        .expect("runs")
-        .next()
-        .expect("a run")
-        .expect("a run")
-        .path();
-    for number in 1..stored {
-        let copy = directory.join(format!("{number:036}"));
-        std::fs::create_dir(&copy).expect("a directory");
-        for name in ["events.ndjson", "verdict.json"] {
-            std::fs::hard_link(first.join(name), copy.join(name)).expect("a link");
-        }
-    }
+    project::copy_run(&project, stored - 1);
     let server = Server::start(&project, "");
     // Each page is another one, so that no summary is in memory.
     let page = |number: usize| {

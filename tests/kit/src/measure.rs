@@ -127,13 +127,24 @@ pub fn processor(command: &mut Command) -> Duration {
     after.0 + after.1 - before.0 - before.1
 }
 
+/// The processor time that the running process `id` has taken so far, with that of the system for it.
+pub fn processor_of(id: u32) -> Duration {
+    let (user, system) = read_times(&id.to_string(), 11);
+    user + system
+}
+
 /// The processor time of all that this process started and that has ended, in its own code and in
-/// that of the system: `cutime` and `cstime` of proc(5), in hundredths of a second.
+/// that of the system: `cutime` and `cstime` of proc(5).
 fn of_children() -> (Duration, Duration) {
-    let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
-    // The name of the program may have blanks in it; 13 fields lie between its end and these.
+    read_times("self", 13)
+}
+
+/// Two times in hundredths of a second, which follow the name of the program after `skipped` fields.
+fn read_times(process: &str, skipped: usize) -> (Duration, Duration) {
+    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).expect("Linux");
+    // The name of the program may have blanks in it.
     let (_, behind) = stat.rsplit_once(')').expect("a name");
-    let mut ticks = behind.split_whitespace().skip(13).map(|it| {
+    let mut ticks = behind.split_whitespace().skip(skipped).map(|it| {
         let ticks: u64 = it.parse().expect("a number");
         Duration::from_millis(ticks * 10)
     });
