@@ -11,6 +11,9 @@ use banquet_sdk::names::is_harmful;
 use banquet_system::escapes::{self, Piece};
 pub use banquet_system::text::capitalize as capital;
 
+/// Number of letters that are shown of the id of a run.
+pub const SHORT: usize = 8;
+
 /// Characters that a terminal accepts, but XML and HTML do not.
 pub const NOT_IN_MARKUP: [char; 2] = ['\u{fffe}', '\u{ffff}'];
 

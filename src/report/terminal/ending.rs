@@ -12,13 +12,10 @@ use super::failures::{self, More};
 use super::summary::{COLUMNS, rows, table};
 use crate::report::lines::line::Line;
 use crate::report::lines::text::count_of;
-use crate::report::lines::text::{minutes, safe, short};
+use crate::report::lines::text::{SHORT, minutes, safe, short};
 
 /// So many of what took longest are named, if they took a second or more.
 const SLOWEST: usize = 3;
-
-/// Number of letters that are shown of the id of a run.
-pub const SHORT: usize = 8;
 
 /// The id of a run that was joined from shards. No record of it is stored.
 pub const MERGED: &str = "merged";

@@ -6,10 +6,9 @@ use banquet_core::plan::and_more;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::text::action_title;
 
-use super::ending::SHORT;
 use crate::report::lines::details::{first_failed_test, quotes_test, repeats_reason};
 use crate::report::lines::line::{Level, Line, word};
-use crate::report::lines::text::{capital, count_of, path, safe};
+use crate::report::lines::text::{SHORT, capital, count_of, path, safe};
 
 /// With the last words of the run, so many lines fill a screen of 40. More get a digest at their end.
 const SCREEN: usize = 33;

@@ -170,7 +170,7 @@ fi
   web:
     image: banquet/busybox:1
     init: true
-    command: sh -c 'install -D /orders /www/cgi-bin/orders && exec httpd -f -vv -h /www'
+    command: sh -c 'mkdir -p /www/cgi-bin && cp /orders /www/cgi-bin && chmod +x /www/cgi-bin/orders && exec httpd -f -vv -h /www'
     volumes: [./orders:/orders:ro]
     expose: [80]",
         )

@@ -29,8 +29,9 @@ const PROBLEM_WORDS: [&str; 21] = [
 const METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
 /// How the frames of a stack begin in common languages.
 const FRAME_STARTS: [&str; 4] = ["at ", "File \"", "from ", "raise "];
-/// Parts of the lines that an SSH server prints about the kitchen's own logins.
-const LOGIN_PHRASES: [&str; 5] = [
+/// Parts of the lines that an SSH server prints about its start and the kitchen's own logins.
+const LOGIN_PHRASES: [&str; 6] = [
+    " port 22.",
     "Accepted password for ",
     "Accepted publickey for ",
     "Disconnected from user ",
@@ -93,6 +94,10 @@ fn find_failed_status(line: &str) -> Option<u16> {
 pub(super) fn reports_problem(line: &str) -> bool {
     let line = line.to_lowercase();
     PROBLEM_WORDS.iter().any(|word| line.contains(word))
+}
+
+pub(super) fn is_warning(line: &str) -> bool {
+    line.to_lowercase().contains("warn")
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
 
 use super::book::{LogBook, Moment, Pattern};
-use super::line::{Topic, classify, mask_apparent_secrets, reports_problem};
+use super::line::{Topic, classify, is_warning, mask_apparent_secrets, reports_problem};
 use crate::timeline::traffic::FaultClass;
 use crate::verdict::rules::evidence::FaultSpan;
 
@@ -156,9 +156,11 @@ impl<'a> News<'a> {
             });
             add_in_turns(quotes, members.into_iter().map(choose_ends).collect());
         };
+        let goes_on = |entry: &Entry<'a>| entry.pattern.last().at.micros >= step.start;
         add_problems(&mut quotes, &|entry| {
-            let goes_on = entry.pattern.last().at.micros >= step.start;
-            !entry.is_noise && (entry.is_new || (!has_worked && (goes_on || !has_ids)))
+            // Many programs warn of something whenever they start.
+            let is_past = has_ids || is_warning(&entry.pattern.last().text);
+            !entry.is_noise && (entry.is_new || (!has_worked && (goes_on(entry) || !is_past)))
         });
         let has_met_outage = outages.is_empty() || outages.iter().any(|time| time.end > step.start);
         if quotes.is_empty() && has_met_outage {
@@ -189,7 +191,7 @@ impl<'a> News<'a> {
             add_problems(&mut quotes, &|entry| entry.is_new);
         }
         if quotes.is_empty() {
-            add_problems(&mut quotes, &|_| true);
+            add_problems(&mut quotes, &|entry| !has_worked || goes_on(entry));
         }
         let requests = self.group(first, |entry| {
             entry.topic == Topic::FailedRequest && entry.is_new && !entry.is_noise

@@ -191,6 +191,7 @@ fn endless_new_shapes_displace_the_oldest() {
 fn old_problem_is_quoted_if_the_cluster_has_never_worked() {
     let book = book(
         "1 app ERROR cannot read /etc/app.conf
+         1 db WARNING: no huge pages
          2 app listening on 127.0.0.1:8080
          11 lb WARN server app is down",
     );

@@ -217,7 +217,10 @@ pub(super) fn describe(
     let new_lines = own_output.quote_for_finding(&members);
     let rule = name_broken_rule(stage, trace);
     let fault = stage.fault;
-    let member = name_in_accept(author.writer.stack, &members, &new_lines, trace);
+    let mut suspects = own_output.list_troubled();
+    let quoted = new_lines.iter().filter_map(|line| line.split(' ').next());
+    suspects.extend(quoted.map(String::from));
+    let member = name_in_accept(author.writer.stack, &members, &suspects, trace);
     Finding {
         rule: rule.into(),
         symptom: Some(describe_symptom(stage, trace)),
@@ -243,18 +246,18 @@ pub(super) fn describe(
     }
 }
 
-/// The service of the first of `members` that `lines` quote, or else of the first one with the most changes.
+/// The service of the first of the `suspects` that is among `members`, or else of the member with the most changes.
 fn name_in_accept<'a>(
     stack: &'a Stack,
     members: &'a [String],
-    lines: &[String],
+    suspects: &[String],
     trace: &Trace,
 ) -> &'a str {
     let changes = read_changes(trace).unwrap_or_default();
     let count_changes = |member: &&String| changes.get(*member).map_or(0, Vec::len);
     let most_changed = members.iter().rev().max_by_key(count_changes);
-    let mut quoted = lines.iter().filter_map(|line| line.split(' ').next());
-    let member = quoted.find_map(|suite| members.iter().find(|member| *member == suite));
+    let mut suspects = suspects.iter();
+    let member = suspects.find_map(|suite| members.iter().find(|member| *member == suite));
     let member = member.or(most_changed).map_or("", String::as_str);
     let service = stack.outline.service_of(member);
     service.map_or(member, |service| &service.name)

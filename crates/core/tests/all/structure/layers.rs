@@ -13,7 +13,9 @@ const MORE_PLUGINS: &str =
     r"compose|dokken|docker_cli|localhost|(ansible|chef|cinc|puppet|salt)[_-]\w+";
 
 /// Comparisons with a word that only looks like the name of a step or a plugin.
-const OTHER_MEANINGS: [(&str, &str); 4] = [
+const OTHER_MEANINGS: [(&str, &str); 5] = [
+    // The name of a program in the journal.
+    ("run/logs/journal", "ansible"),
     // Host names.
     ("plan/ports", "localhost"),
     ("plan/command_text", "localhost"),

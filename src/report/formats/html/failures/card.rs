@@ -14,6 +14,8 @@ use crate::report::stored::replay::Replay;
 /// The bytes and lines of output that are shown of each failure.
 const OUTPUT_BYTES: usize = 8 << 10;
 const OUTPUT_LINES: usize = 15;
+/// Lines of hints that begin with it keep their layout.
+pub const INDENT: &str = "  ";
 
 pub struct Card<'a> {
     pub id: String,
@@ -141,10 +143,10 @@ impl<'a> Card<'a> {
         hints.flat_map(|hint| hint.lines())
     }
 
-    /// The observations and the lines of logs that the hints list. The most telling come first.
+    /// The observations and the lines of logs that the hints list.
     pub fn quoted_lines(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         self.hint_lines()
-            .filter_map(|line| line.strip_prefix(super::INDENT))
+            .filter_map(|line| line.strip_prefix(INDENT))
     }
 
     /// The warnings that have failed a run whose steps have passed.

@@ -17,7 +17,7 @@ use crate::report::lines::details::quotes_test;
 use crate::report::lines::text::count_of;
 use crate::report::stored::replay::Replay;
 pub use card::Card;
-use card::{first_line, list_cards};
+use card::{INDENT, first_line, list_cards};
 use shapes::{Names, group_by};
 
 /// The entries, and the failures in each, that are shown in full. The table of steps has the others.
@@ -25,8 +25,6 @@ const MAX_GROUPS: usize = 30;
 const MAX_EQUAL: usize = 20;
 /// The items of a list that are visible without a click.
 const OPEN: usize = 3;
-/// Lines of hints that begin with it keep their layout.
-const INDENT: &str = "  ";
 
 pub struct Failures<'a> {
     names: Names<'a>,

@@ -13,6 +13,7 @@ pub(super) fn explain(cx: StepContext<'_>, failure: Failure, reply: Option<&str>
     };
     let reason = body.trim().lines().next();
     let reason = reason.filter(|line| line.len() <= LONGEST_REASON && !line.starts_with('<'));
+    let reason = reason.filter(|line| !failure.message.contains(line));
     let hint = reason.map(|line| format!("The answer said: {}", mask_apparent_secrets(line)));
     failure.with_hints(hint)
 }
