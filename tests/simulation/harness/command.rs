@@ -321,7 +321,7 @@ impl HoldPrompt for Absent {
         // The events of the failure come first.
         tokio::time::sleep(Duration::from_millis(1)).await;
         self.0.announce(held, "kitchen", false);
-        std::future::pending().await
+        std::future::pending::<()>().await;
     }
 
     fn ended(&self, end: HoldEnd) {

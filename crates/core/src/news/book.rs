@@ -94,6 +94,10 @@ impl LogBook {
             .push((members, micros.saturating_sub(took)..micros));
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
     /// The shapes that were printed by `micros`.
     pub fn list_shapes_until(&self, micros: u64) -> impl Iterator<Item = &String> {
         let patterns = self.members.values().flatten();

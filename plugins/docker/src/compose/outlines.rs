@@ -38,7 +38,7 @@ impl Outlines {
         read: impl FnOnce() -> Result<Outline>,
     ) -> Result<Arc<Outline>> {
         let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let key = (cx.root.to_path_buf(), cx.identity.platform.clone());
+        let key = (cx.root.clone(), cx.identity.platform.clone());
         let is_current = |entry: &&Entry| {
             let section = entry.section.upgrade();
             section.is_some_and(|section| {

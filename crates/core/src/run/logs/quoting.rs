@@ -26,9 +26,9 @@ pub(crate) async fn quote_logs(
         return failure;
     }
     let step = began..job.clock.now();
-    read_after_failure(job, suspects).await;
+    read_after_failure(job, member, suspects).await;
     // An exploration knows from its other runs what is usual, and quotes by itself.
-    if job.run.control.is_exploration() {
+    if job.run.control.is_exploration() || job.logs.book().is_empty() {
         return failure;
     }
     let healthy_until = job.recorder.read(find_end_of_health);
@@ -39,7 +39,7 @@ pub(crate) async fn quote_logs(
         step,
         outages: job.recorder.read(|evidence| list_outages(&evidence.faults)),
         ids: find_ids(&failure.message),
-        checks: describe_checks(job),
+        checks: job.logs.checks.get_or_init(|| describe_checks(job)).clone(),
     };
     let suite_of = |member: &Member| member.instance.suite.clone();
     let mut first: Vec<String> = suspects
@@ -102,7 +102,6 @@ fn find_last_round(evidence: &Evidence) -> u64 {
     rounds.map(|pair| pair[1].from).next_back().unwrap_or(0)
 }
 
-/// The keys of all checks as text.
 fn describe_checks(job: &Job<'_>) -> String {
     let mut texts = BTreeSet::new();
     let mut add = |step: &Step| {

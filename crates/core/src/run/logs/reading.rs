@@ -47,38 +47,55 @@ pub(crate) async fn read_before_step(job: &Job<'_>, number: usize) {
         return;
     }
     *locked(&job.logs.known_faults) = Some(faults);
-    read_machines(job, &[]).await;
+    read_machines(job, job.members.living().collect(), &[]).await;
     if is_exploration {
         send_to_record(job).await;
     }
 }
 
-pub(crate) async fn read_after_failure(job: &Job<'_>, suspects: &[Suspect]) {
+/// The first failure reads all machines. Many members can fail at once, so a later one reads only its
+/// own `member` and the `suspects`.
+pub(crate) async fn read_after_failure(
+    job: &Job<'_>,
+    member: Option<&Member>,
+    suspects: &[Suspect],
+) {
     let asked_at = Instant::now();
     let mut examined_at = job.logs.examined_at.lock().await;
-    if examined_at.is_none_or(|moment| moment < asked_at) {
-        read_machines(job, suspects).await;
-        *examined_at = Some(Instant::now());
+    match *examined_at {
+        None => {
+            read_machines(job, job.members.living().collect(), suspects).await;
+            *examined_at = Some(Instant::now());
+        }
+        Some(moment) if moment < asked_at => {
+            drop(examined_at);
+            let named = suspects
+                .iter()
+                .filter_map(|suspect| job.members.named(&suspect.instance));
+            let mut members: Vec<&Member> = named.chain(member).collect();
+            members.sort_by_key(|member| &member.instance.name);
+            members.dedup_by_key(|member| &member.instance.name);
+            read_machines(job, members, suspects).await;
+        }
+        Some(_) => {}
     }
 }
 
 /// For the end of a job that has failed: its machines may be gone before anybody looks at them.
 pub(crate) async fn keep_evidence(job: &Job<'_>, may_read: bool) {
-    let is_read = job.logs.examined_at.lock().await.is_some();
-    if may_read && !is_read {
-        read_machines(job, &[]).await;
+    if may_read && job.logs.examined_at.lock().await.is_none() {
+        read_after_failure(job, None, &[]).await;
     }
     send_to_record(job).await;
 }
 
-async fn read_machines(job: &Job<'_>, suspects: &[Suspect]) {
+async fn read_machines(job: &Job<'_>, mut members: Vec<&Member>, suspects: &[Suspect]) {
     let mut by_instance: HashMap<&str, Vec<String>> = HashMap::new();
     for Suspect { instance, unit } in suspects {
         let units = by_instance.entry(instance).or_default();
         units.extend(unit.clone());
     }
     let units_of = |member: &Member| by_instance.get(member.instance.name.as_str());
-    let mut members: Vec<&Member> = job.members.living().collect();
     members.sort_by_cached_key(|member| units_of(member).is_none());
     let reading = job.for_each(members, |member| {
         read_machine(job, member, units_of(member)).map(Ok)

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 
 use tokio::time::Instant;
 
@@ -16,10 +16,12 @@ const UNSENT_LINES: usize = 4000;
 #[derive(Default)]
 pub(crate) struct LogTable {
     book: Mutex<LogBook>,
-    /// When the machines were last read for a failure. Steps that fail together share that work.
+    /// When all machines were read for the first failure. Steps that fail together share that work.
     pub(super) examined_at: tokio::sync::Mutex<Option<Instant>>,
     /// The number of faults and upgrades that there had been when the machines were last read between two steps.
     pub(super) known_faults: Mutex<Option<usize>>,
+    /// The keys of all checks as text.
+    pub(super) checks: OnceLock<String>,
     /// By their suites.
     machines: Mutex<HashMap<String, Machine>>,
     hasher: RandomState,

@@ -165,7 +165,7 @@ fn list_findings(
         let mut text = incident.describe(evidence);
         let tenths = failed_at.map_or(0, |it| it.saturating_sub(incident.at)) / 100_000;
         if incident.state.is_planned && !matches!(incident.state.change, Change::NotReady { .. }) {
-            text += " during or just after a step on it";
+            text += " while or just after a step acted on it";
         }
         if tenths > 0 {
             text += &format!(
