@@ -4,7 +4,6 @@
 pub mod config;
 mod expression;
 pub mod matrix;
-mod news;
 pub mod plan;
 pub mod registry;
 pub mod run;
@@ -23,6 +22,8 @@ pub mod hashing;
 pub mod inspect;
 #[doc(hidden)]
 pub mod leftovers;
+#[doc(hidden)]
+pub mod news;
 #[doc(hidden)]
 pub mod record;
 #[doc(hidden)]

@@ -171,7 +171,7 @@ fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial)
             trial
                 .undecided
                 .clone()
-                .unwrap_or("it failed once, and not on new machines".into()),
+                .unwrap_or("it failed once, and that is not confirmed on new machines".into()),
         ),
     };
     Row {

@@ -286,7 +286,7 @@ pub fn headline(results: &Exploration) -> String {
     let hit = results.list_hit_services().len();
     if hit == 0 && !results.request.is_empty() {
         return format!(
-            "{findings} in {done} of {}, all on links",
+            "{findings} in {done} of {}, so far only on links between services",
             count_of(planned, "experiment")
         );
     }

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use banquet_core::explore::{Exploration, Finding, Severity, Update};
+use banquet_core::news::choose_telling;
 use banquet_core::timeline::sequence::Diagram;
 use banquet_core::verdict::duration;
 
@@ -152,6 +153,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     let mut lines = table::describe_work(finding);
     if let Some(sweep) = &finding.sweep {
         lines.extend(Diagram::new(&sweep.messages, sweep.culprit).to_lines());
+        lines.extend(quote_logs(finding).next().map(|_| "From the logs:".into()));
     }
     lines.extend(quote_logs(finding));
     lines.extend(finding.hint.lines().map(String::from));
@@ -192,7 +194,7 @@ fn describe_failing(findings: &[Finding], program: &str) -> Vec<String> {
     let length: usize = blocks.iter().map(|text| text.lines().count()).sum();
     if length > SCREEN {
         let digest = findings.iter().rev().flat_map(|finding| {
-            let logs = quote_logs(finding).take(DIGESTED_LOGS);
+            let logs = choose_telling(quote_logs(finding), &finding.message, DIGESTED_LOGS);
             std::iter::once(finding.message.clone()).chain(logs)
         });
         blocks.push(block(ALARM, "In short:", digest));

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use banquet_core::news::choose_telling;
 use banquet_core::plan::and_more;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::text::action_title;
@@ -235,7 +236,11 @@ impl<'a> Account<'a> {
         let chosen = first
             .into_iter()
             .chain(last)
-            .chain(quotes.take(DIGESTED_QUOTES))
+            .chain(choose_telling(
+                quotes,
+                &self.failed.failure.message,
+                DIGESTED_QUOTES,
+            ))
             .chain(output);
         let mut lines = vec![indent(&self.title())];
         for line in chosen {

@@ -98,6 +98,10 @@ impl LogBook {
         self.count == 0
     }
 
+    pub fn has_lines_of(&self, member: &str) -> bool {
+        self.members.contains_key(member)
+    }
+
     /// The shapes that were printed by `micros`.
     pub fn list_shapes_until(&self, micros: u64) -> impl Iterator<Item = &String> {
         let patterns = self.members.values().flatten();

@@ -1,7 +1,5 @@
 //! The properties of one line of a log, whichever program wrote it.
 
-use banquet_system::{Gather, Secrets};
-
 /// Parts of words that mark a line as the report of a problem.
 const PROBLEM_WORDS: [&str; 21] = [
     "cannot",
@@ -92,12 +90,49 @@ fn find_failed_status(line: &str) -> Option<u16> {
 }
 
 pub(super) fn reports_problem(line: &str) -> bool {
-    let line = line.to_lowercase();
-    PROBLEM_WORDS.iter().any(|word| line.contains(word))
+    rate(line) != Severity::None
 }
 
-pub(super) fn is_warning(line: &str) -> bool {
-    line.to_lowercase().contains("warn")
+/// The gravest comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Severity {
+    Fatal,
+    Error,
+    Warning,
+    None,
+}
+
+pub(super) fn rate(line: &str) -> Severity {
+    let line = line.to_lowercase();
+    let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
+    if has(&["emerg", "fatal", "panic"]) {
+        Severity::Fatal
+    } else if has(&["warn"]) {
+        Severity::Warning
+    } else if has(&PROBLEM_WORDS) {
+        Severity::Error
+    } else {
+        Severity::None
+    }
+}
+
+/// For a summary: the `count` of the quoted `lines` that most likely have the cause of the failure with
+/// `message`. They keep their order.
+pub fn choose_telling<T: AsRef<str>>(
+    lines: impl Iterator<Item = T>,
+    message: &str,
+    count: usize,
+) -> Vec<T> {
+    let ids = find_ids(message);
+    let mut lines: Vec<(usize, T)> = lines.enumerate().collect();
+    lines.sort_by_cached_key(|(_, line)| {
+        let line = line.as_ref();
+        let has_id = ids.iter().any(|id| line.contains(id));
+        (!has_id, !line.contains(" | "), rate(line))
+    });
+    lines.truncate(count);
+    lines.sort_by_key(|(position, _)| *position);
+    lines.into_iter().map(|(_, line)| line).collect()
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,20 +200,4 @@ pub(crate) fn find_ids(message: &str) -> Vec<String> {
         }
     }
     ids
-}
-
-/// Nobody has asked for these lines, and a member can make secrets that the run does not know.
-pub(crate) fn mask_apparent_secrets(line: &str) -> String {
-    let mut found = Gather::default();
-    for word in line
-        .replace(['"', '\''], "")
-        .replace(": ", "=")
-        .split([' ', ',', '{', '}'])
-    {
-        found.variable("", word);
-        for (name, value) in word.split('=').zip(word.split('=').skip(1)) {
-            found.variable(name, value);
-        }
-    }
-    Secrets::of(found).mask(line).into_owned()
 }

@@ -5,15 +5,14 @@ use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
 
 use super::book::{LogBook, Moment, Pattern};
-use super::line::{Topic, classify, is_warning, mask_apparent_secrets, reports_problem};
+use super::line::{Severity, Topic, classify, rate, reports_problem};
+use crate::record::mask_apparent_secrets;
 use crate::timeline::traffic::FaultClass;
 use crate::verdict::rules::evidence::FaultSpan;
+use crate::verdict::text::count_of;
 
 const QUOTED_LINES: usize = 12;
 const ID_LINES: usize = 6;
-/// Of a member's problems, the first ones tend to be the cause, and the last ones its present state.
-const FIRST_PROBLEMS: usize = 2;
-const LAST_PROBLEMS: usize = 3;
 /// So many last lines of a member tell of the state in which it stays.
 const LAST_LINES: usize = 4;
 /// The most characters that are shown of a line.
@@ -154,12 +153,16 @@ impl<'a> News<'a> {
             let members = self.group(first, |entry| {
                 entry.topic == Topic::Problem && is_wanted(entry)
             });
-            add_in_turns(quotes, members.into_iter().map(choose_ends).collect());
+            let shapes: HashSet<&String> =
+                members.iter().flatten().map(|entry| entry.shape).collect();
+            add_in_turns(quotes, members.into_iter().map(rank_problems).collect());
+            let is_quoted = |shape: &&String| quotes.iter().any(|quote| quote.shape == *shape);
+            shapes.into_iter().filter(|shape| !is_quoted(shape)).count()
         };
         let goes_on = |entry: &Entry<'a>| entry.pattern.last().at.micros >= step.start;
-        add_problems(&mut quotes, &|entry| {
+        let left_out = add_problems(&mut quotes, &|entry| {
             // Many programs warn of something whenever they start.
-            let is_past = has_ids || is_warning(&entry.pattern.last().text);
+            let is_past = has_ids || rate(&entry.pattern.last().text) == Severity::Warning;
             !entry.is_noise && (entry.is_new || (!has_worked && (goes_on(entry) || !is_past)))
         });
         let has_met_outage = outages.is_empty() || outages.iter().any(|time| time.end > step.start);
@@ -204,7 +207,11 @@ impl<'a> News<'a> {
         });
         add_in_turns(&mut quotes, take_each(ends, LAST_LINES));
         quotes.sort_by_key(|quote| quote.at);
-        quotes.iter().map(Quote::render).collect()
+        let mut lines: Vec<String> = quotes.iter().map(Quote::render).collect();
+        if left_out > 0 {
+            lines.push(format!("and {}", count_of(left_out, "other problem")));
+        }
+        lines
     }
 
     /// The story of the first id, and what differs in those of the others.
@@ -266,14 +273,16 @@ fn take_each<T>(mut members: Vec<Vec<T>>, count: usize) -> Vec<Vec<T>> {
     members
 }
 
-fn choose_ends<'e, 'a>(mut latest: Vec<&'e Entry<'a>>) -> Vec<&'e Entry<'a>> {
-    let mut earliest = latest.split_off(LAST_PROBLEMS.min(latest.len()));
-    earliest.sort_by_key(|entry| entry.pattern.first_at);
-    earliest.truncate(FIRST_PROBLEMS);
-    // If there is room for only two, they are the last and the first.
-    let after_last = latest.len().min(1);
-    latest.splice(after_last..after_last, earliest);
-    latest
+/// Orders the problems of one member. Of equally grave ones, the last tell its present state, and the first
+/// tend to be the cause.
+fn rank_problems<'e, 'a>(latest: Vec<&'e Entry<'a>>) -> Vec<&'e Entry<'a>> {
+    let count = latest.len();
+    let mut entries: Vec<_> = latest.into_iter().enumerate().collect();
+    entries.sort_by_cached_key(|(position, entry)| {
+        let distance_from_end = (count - 1 - position).min(*position);
+        (rate(&entry.pattern.last().text), distance_from_end)
+    });
+    entries.into_iter().map(|(_, entry)| entry).collect()
 }
 
 /// Takes one entry of each member at a time. Replicas print the same, so each shape is quoted once.

@@ -220,15 +220,33 @@ fn suspect_without_news_shows_its_last_lines() {
 }
 
 #[test]
-fn first_and_last_problems_stay_without_frames_or_copies_of_replicas() {
+fn gravest_first_and_last_problems_stay_without_frames_or_copies_of_replicas() {
     let mut log = String::new();
-    for (second, word) in (21..).zip("disk pool cache mail cart user menu".split(' ')) {
-        log += &format!("{second} web1 {word} error\n{second} web2 {word} error\n");
-        log += &format!("{second} web1   File \"{word}/errors.py\", line 3\n");
+    for (second, letter) in (21..).zip('g'..='u') {
+        let level = match letter {
+            'g' => "WARN",
+            'n' => "FATAL",
+            _ => "ERROR",
+        };
+        log += &format!("{second} web1 {letter} {level}\n{second} web2 {letter} {level}\n");
+        log += &format!("{second} web1   File \"{letter}/errors.py\", line 3\n");
     }
     let quoted = quote(&book(&log), after_outage());
-    let words: Vec<_> = quoted.iter().map(|line| &line[7..11]).collect();
-    assert_eq!(words, ["disk", "pool", "cart", "user", "menu"]);
+    let letters: String = quoted[..12].iter().map(|line| &line[7..8]).collect();
+    assert_eq!(letters, "hijklnpqrstu");
+    assert_eq!(quoted[12..], ["and 3 other problems"]);
+}
+
+#[test]
+fn summary_prefers_the_id_and_then_the_gravest_line() {
+    let lines = [
+        "db stopped listening",
+        "db | WARN slow",
+        "db | FATAL corrupt",
+        "web | took order 556369710000002",
+    ];
+    let chosen = choose_telling(lines.into_iter(), "id 556369710000002 is lost", 2);
+    assert_eq!(chosen, lines[2..]);
 }
 
 #[test]

@@ -12,6 +12,8 @@ use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 
+use super::apparent_secrets::mask_apparent_secrets;
+
 /// The directory in `.kitchen` that has the originals of each run below its id.
 pub(crate) const ORIGINALS: &str = "originals";
 /// It takes the place of an id for runs without a record.
@@ -168,7 +170,7 @@ fn mask_lines(
         {
             return Ok(Searched::Opaque);
         }
-        match masker.mask_line(&line) {
+        match mask_line(masker, &line) {
             None => output.write_all(&bytes)?,
             Some(_) if super::masked::is_binary(&line) => return Ok(Searched::Opaque),
             Some(masked) => {
@@ -179,6 +181,18 @@ fn mask_lines(
         bytes.clear();
     }
     Ok(searched)
+}
+
+/// Masks at least what a failure would mask if it quoted the line.
+fn mask_line(masker: &mut FileMasker<'_>, line: &str) -> Option<String> {
+    let known = masker.mask_line(line);
+    if line.contains('\0') {
+        return known;
+    }
+    let text = known.as_deref().unwrap_or(line);
+    let content = text.trim_end();
+    let masked = mask_apparent_secrets(content) + &text[content.len()..];
+    (known.is_some() || masked != line).then_some(masked)
 }
 
 #[cfg(test)]
@@ -204,6 +218,12 @@ mod tests {
         .unwrap();
         let has_stayed = fs::read(original.join(name)).is_ok_and(|kept| kept == bytes);
         (fs::read(target.join(name)).unwrap(), has_stayed)
+    }
+
+    #[test]
+    fn log_loses_what_a_quote_would_mask() {
+        let (published, _) = collect("app.log", b"ERROR login token: onlyletters\r\nok\n");
+        assert_eq!(published, b"ERROR login token: ******\r\nok\n");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! header. Written while the run goes on, read again for every kind of report. What a line may
 //! hold is described in docs/reference/record.md.
 
+mod apparent_secrets;
 pub(crate) mod collected;
 mod follower;
 pub mod growing;
@@ -27,6 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::Format;
 
+pub(crate) use apparent_secrets::mask_apparent_secrets;
 pub use follower::Follower;
 pub use inbox::{Inbox, StopRequest};
 pub use masked::MaskedCopy;

@@ -170,7 +170,7 @@ impl Problem {
                 "If acknowledged ids do not appear, either a worker has stopped, or a `read` prints only its first page. If the cluster needs more time, raise `recovers`."
             }
             ProblemKind::Unusable => {
-                "`write` must store the id that it gets as its last argument or in KITCHEN_ID. In a shell, put single quotes around a `--write` that names this variable. `read` must print the id of each effect once, on lines that have nothing but ids, and not only a page of them. Select only that column, or use `jq` or `cut`."
+                "`read` must print the id of each effect once, on lines that have nothing but ids, and not only a page of them. Select only that column, or use `jq` or `cut`. `write` must store the id that it gets as its last argument or in KITCHEN_ID. In a shell, put single quotes around a `--write` that names this variable."
             }
             ProblemKind::Paged => {
                 "If the missing ids are stored, let it print them all: follow the pages, raise their size, or ask the database."

@@ -145,7 +145,7 @@ fn neither_markup_nor_the_token_of_a_site_reaches_a_browser() {
     let server = &central.server;
     let mut bodies = vec![
         central.await_view("", "&lt;img"),
-        central.await_view(&route, "Failures"),
+        central.await_view(&route, "What failed"),
         central.await_view(&format!("{route}&file=page.html"), "Download"),
     ];
     for (path, status) in [

@@ -191,10 +191,10 @@ impl Record {
             step: vec![number],
         };
         let title = format!(
-            "{} ({}): {}",
+            "{} {} (rule `{}`)",
+            finding.members.join(" "),
             finding.describe_symptom(),
-            finding.rule,
-            finding.members.join(" ")
+            finding.rule
         );
         let failure = Failure::new(Cause::Verify, &finding.message)
             .hint(format!("Reproducer: {}", finding.reproducer));

@@ -17,6 +17,7 @@ use crate::run::engine::expression::Expressions;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::entry::LedgerEntry;
 use crate::run::kitchen::Options;
+use crate::run::logs::reading::read_machines;
 use crate::run::members::connect::connect;
 use crate::run::observers::log_marking::mark_before_restart;
 
@@ -108,6 +109,12 @@ impl<'a> Machine<'a> {
     /// Call it before the member or its service goes down, so that later waits ignore old log lines.
     pub(crate) async fn mark_logs(&self) {
         mark_before_restart(self.job, self.member, self.scope).await;
+    }
+
+    /// Reads its logs, and returns whether they have any line.
+    pub(crate) async fn has_logged(&self) -> bool {
+        read_machines(self.job, vec![self.member], &[]).await;
+        self.job.logs.book().has_lines_of(&self.instance().suite)
     }
 
     /// A command that prints the part of `file` after its mark, if it has one.

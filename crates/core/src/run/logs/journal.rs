@@ -20,6 +20,9 @@ date +%s.%N"#;
 const READ_UNIT: &str =
     r#"read_journal --utc --output short-iso-precise --lines 10000 --unit "$UNIT""#;
 
+/// In a container, systemd can say this of each process that it starts, and then goes on.
+const CGROUP_COMPLAINT: &str = " to compat systemd cgroup ";
+
 /// The levels of syslog.
 const ERROR: u8 = 3;
 const INFO: u8 = 6;
@@ -61,11 +64,12 @@ pub(super) fn parse(output: &str) -> Vec<JournalLine> {
     for ((at, _), record) in by_time {
         let program = read_field(&record, "SYSLOG_IDENTIFIER");
         let level = read_field(&record, "PRIORITY").parse().unwrap_or(INFO);
-        if is_routine(&program, level) {
+        let message = read_field(&record, "MESSAGE");
+        if is_routine(&program, level) || message.contains(CGROUP_COMPLAINT) {
             continue;
         }
         let time = Timestamp::from_microsecond(at.cast_signed()).unwrap_or_default();
-        for line in read_field(&record, "MESSAGE").lines() {
+        for line in message.lines() {
             let text = if line.starts_with([' ', '\t']) {
                 line.into()
             } else {

@@ -89,7 +89,7 @@ pub(crate) async fn keep_evidence(job: &Job<'_>, may_read: bool) {
     send_to_record(job).await;
 }
 
-async fn read_machines(job: &Job<'_>, mut members: Vec<&Member>, suspects: &[Suspect]) {
+pub(crate) async fn read_machines(job: &Job<'_>, mut members: Vec<&Member>, suspects: &[Suspect]) {
     let mut by_instance: HashMap<&str, Vec<String>> = HashMap::new();
     for Suspect { instance, unit } in suspects {
         let units = by_instance.entry(instance).or_default();

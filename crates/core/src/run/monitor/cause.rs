@@ -1,6 +1,6 @@
 //! Looks at the cluster after a failure, and adds to it what else has changed there.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::wording;
@@ -53,10 +53,10 @@ pub(crate) async fn explain(
         return failure;
     }
     let refusals = examine(job, is_weak_pass).await;
-    let loopback_ports = find_loopback_ports(job, &refusals);
+    let reasons = explain_refusals(job, &refusals);
     let (mut failure, findings) = job.recorder.read(|evidence| {
         let member = member.map(|member| member.instance.name.as_str());
-        let findings = list_findings(evidence, refusals, &loopback_ports, (began, failed_at));
+        let findings = list_findings(evidence, refusals, &reasons, (began, failed_at));
         (attribute_failure(evidence, member, failure), findings)
     });
     if let Some(moment) = failed_at.filter(|_| failure.verdict) {
@@ -124,20 +124,22 @@ async fn examine(job: &Job<'_>, is_complete: bool) -> Vec<Refusal> {
     refusals
 }
 
-/// The ports of `refusals` that are open, but only for the server itself.
-fn find_loopback_ports(job: &Job<'_>, refusals: &[Refusal]) -> HashSet<(String, u16)> {
+/// What the servers of `refusals` listen on instead, by server and port.
+fn explain_refusals(job: &Job<'_>, refusals: &[Refusal]) -> HashMap<(String, u16), String> {
     let mut tracks = job.monitor.tracks();
-    refusals
-        .iter()
-        .map(|refusal| (refusal.server.clone(), refusal.port))
-        .filter(|(server, port)| tracks.member(server).loopback_ports.contains(port))
-        .collect()
+    let reasons = refusals.iter().filter_map(|refusal| {
+        let reason = tracks
+            .member(&refusal.server)
+            .explain_refusal(refusal.port)?;
+        Some(((refusal.server.clone(), refusal.port), reason))
+    });
+    reasons.collect()
 }
 
 fn list_findings(
     evidence: &Evidence,
     refusals: Vec<Refusal>,
-    loopback_ports: &HashSet<(String, u16)>,
+    reasons: &HashMap<(String, u16), String>,
     (began, failed_at): (u64, Option<u64>),
 ) -> Vec<Finding> {
     let mut by_port: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -203,8 +205,8 @@ fn list_findings(
             let server = evidence.plan.suite_of(&instance);
             let place = format!("on port {port} of {server}");
             let mut text = describe_refusals(evidence, &refusals, &place);
-            if loopback_ports.contains(&(instance.clone(), port)) {
-                text += &format!("; {server} listens there only on its loopback address");
+            if let Some(reason) = reasons.get(&(instance.clone(), port)) {
+                text += &format!("; {server} {reason}");
             }
             findings.push(Finding {
                 suspect: Suspect {

@@ -30,7 +30,7 @@ pub(super) struct MemberTrack {
     may_exit: bool,
     /// Each with the number of connections that it had accepted at the reading.
     ports: Option<BTreeMap<u16, u64>>,
-    pub loopback_ports: BTreeSet<u16>,
+    loopback_ports: BTreeSet<u16>,
 }
 
 impl MemberTrack {
@@ -104,6 +104,25 @@ impl MemberTrack {
             }
         }
         changes
+    }
+
+    /// Why it can have refused `port`, as the end of a sentence that begins with its name.
+    pub fn explain_refusal(&self, port: u16) -> Option<String> {
+        const MOST_PORTS: usize = 3;
+        if self.loopback_ports.contains(&port) {
+            return Some("listens there only on its loopback address".into());
+        }
+        let ports = self
+            .ports
+            .as_ref()
+            .filter(|ports| !ports.contains_key(&port))?;
+        let open = ports
+            .keys()
+            .filter(|port| !self.loopback_ports.contains(port));
+        let open: Vec<String> = open.map(u16::to_string).collect();
+        (1..=MOST_PORTS)
+            .contains(&open.len())
+            .then(|| format!("listens only on {}", open.join(", ")))
     }
 
     pub fn is_running(&self) -> bool {

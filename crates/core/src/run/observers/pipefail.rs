@@ -36,6 +36,9 @@ fn find_hint(command: &str, exit_code: i32) -> Option<String> {
     if exit_code == BROKEN_PIPE {
         return Some("Exit code 141 is a broken pipe. Commands run with `pipefail`, and the kitchen excuses that only in the command's own text, not in `eval` or a sourced file.".into());
     }
+    if command.contains(&format!("exit {exit_code}")) {
+        return None;
+    }
     let commands = simple_commands(command);
     let writer = commands
         .iter()

@@ -120,16 +120,21 @@ impl<'a> ExpectedOutput<'a> {
             return Err(forbidden_output(cx, &found));
         }
         let output = self.kept.into_parts().0;
+        let emptiness = if output.trim().is_empty() {
+            ": it is empty"
+        } else {
+            ""
+        };
         if let Some(text) = self.contains.transpose()?
             && !output.contains(&text)
         {
-            let message = format!("standard output does not contain {text:?}");
+            let message = format!("standard output does not contain {text:?}{emptiness}");
             return Err(mismatch(cx.step, &message));
         }
         if let Some(pattern) = self.matches.transpose()?
             && !pattern_of_step(&pattern, cx.step)?.is_match(&output)
         {
-            let message = format!("standard output does not match {pattern:?}");
+            let message = format!("standard output does not match {pattern:?}{emptiness}");
             return Err(mismatch(cx.step, &message));
         }
         Ok(())

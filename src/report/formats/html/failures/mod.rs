@@ -7,6 +7,7 @@ mod shapes;
 use std::collections::HashSet;
 
 use banquet_core::event::FailureKind;
+use banquet_core::news::choose_telling;
 use banquet_core::run::Cause;
 use banquet_core::verdict::Test;
 use maud::{Markup, html};
@@ -168,7 +169,7 @@ fn overview(group: &[Card<'_>]) -> Markup {
             small { (Text(&describe_places(group))) }
             pre.message { (Text(&card.reason())) }
             @if let Some(line) = output { pre { (Text(first_line(line))) } }
-            @for line in card.quoted_lines().take(OPEN) { pre { (Text(line)) } }
+            @for line in choose_telling(card.quoted_lines(), &card.failed.failure.message, OPEN) { pre { (Text(line)) } }
         }
     }
 }

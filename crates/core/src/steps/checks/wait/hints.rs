@@ -7,9 +7,9 @@ use crate::step::*;
 const LONGEST_REASON: usize = 300;
 
 /// `reply` is the body of the last answer to a request, which shows that the service runs.
-pub(super) fn explain(cx: StepContext<'_>, failure: Failure, reply: Option<&str>) -> Failure {
+pub(super) async fn explain(cx: StepContext<'_>, failure: Failure, reply: Option<&str>) -> Failure {
     let Some(body) = reply else {
-        return hint_at_start(cx, failure);
+        return hint_at_start(cx, failure).await;
     };
     let reason = body.trim().lines().next();
     let reason = reason.filter(|line| line.len() <= LONGEST_REASON && !line.starts_with('<'));
@@ -18,19 +18,21 @@ pub(super) fn explain(cx: StepContext<'_>, failure: Failure, reply: Option<&str>
     failure.with_hints(hint)
 }
 
-/// Users expect the suite's `start` to run after its converge.
-fn hint_at_start(cx: StepContext<'_>, failure: Failure) -> Failure {
-    let is_unstarted = |member: &&Member| {
-        !member.instance.service.start.is_empty()
-            && !cx.evidence().has_disturbed(&member.instance.name)
-    };
+/// Users expect the suite's `start` to run after its converge. A member with a log has started something.
+async fn hint_at_start(cx: StepContext<'_>, failure: Failure) -> Failure {
     // Outside of a numbered step, an earlier command may have run it.
     let is_planned = !cx.scope.step.is_empty() && !cx.faults().is_requested();
-    match cx.member().filter(is_unstarted) {
-        Some(member) if is_planned && failure.cause == Cause::Verify => failure.hint(format!(
+    if is_planned
+        && failure.cause == Cause::Verify
+        && let Ok(machine) = cx.machine()
+        && !machine.instance().service.start.is_empty()
+        && !cx.evidence().has_disturbed(&machine.instance().name)
+        && !machine.has_logged().await
+    {
+        return failure.hint(format!(
             "The `start` of {} runs only when the member comes back, as after `reboot`. Its converge must start the service the first time.",
-            member.instance.suite
-        )),
-        _ => failure,
+            machine.instance().suite
+        ));
     }
+    failure
 }

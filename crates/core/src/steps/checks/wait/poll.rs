@@ -75,7 +75,8 @@ pub(crate) async fn wait(
         };
     }
     if let Err(failure) = waiter.poll(interval, &step.text).await {
-        return Err(hints::explain(cx, failure, waiter.last_reply.as_deref()));
+        let reply = waiter.last_reply.as_deref();
+        return Err(Box::pin(hints::explain(cx, failure, reply)).await);
     }
     waiter.check_listeners().await;
     Ok(())
