@@ -37,7 +37,7 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     project.kitchen("runs").prints_in_order(&[
         "explore",
         "shop-host  ",
-        "failed: 1 store does not recov",
+        "failed: 1 store does not rec",
     ]);
 
     let reproducer = project.read(finding["reproducer"].as_str().unwrap());

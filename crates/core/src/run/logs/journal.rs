@@ -64,12 +64,12 @@ pub(super) fn parse(output: &str) -> Vec<JournalLine> {
     for ((at, _), record) in by_time {
         let program = read_field(&record, "SYSLOG_IDENTIFIER");
         let level = read_field(&record, "PRIORITY").parse().unwrap_or(INFO);
-        let message = read_field(&record, "MESSAGE");
-        if is_routine(&program, level) || message.contains(CGROUP_COMPLAINT) {
+        let text = read_field(&record, "MESSAGE");
+        if is_routine(&program, level) || text.contains(CGROUP_COMPLAINT) {
             continue;
         }
         let time = Timestamp::from_microsecond(at.cast_signed()).unwrap_or_default();
-        for line in message.lines() {
+        for line in text.lines() {
             let text = if line.starts_with([' ', '\t']) {
                 line.into()
             } else {
