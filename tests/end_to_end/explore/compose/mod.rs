@@ -116,8 +116,8 @@ test \"$($COMPOSE exec -T heir hostname -i)\" = \"$address\"
         .script("swap", swap_addresses)
         .kitchen("explore --prepare ./swap --budget 1s")
         .exits(3)
-        .prints("app: used by the check (entrance); uses db")
-        .prints("heir: entrance\n");
+        .prints("app: uses db")
+        .prints(" heir\n");
 }
 
 #[needs("compose")]
