@@ -34,12 +34,12 @@ list_found() {
     [ -z "$SEARCH" ] || list_found
 } 2>/dev/null | {
     shown=
-    count=0
-    while [ "$count" -lt 5 ] && IFS= read -r file; do
+    printed=0
+    while [ "$printed" -lt 5 ] && IFS= read -r file; do
         case $shown in *"|$file|"*) continue ;; esac
         [ -r "$file" ] || continue
         shown="$shown|$file|"
-        count=$((count + 1))
+        printed=$((printed + 1))
         printf '\n%s\n%s\n' "$SEPARATOR" "$file"
         # It drops a line that the limit of bytes has cut, in which the masker could miss a secret.
         { echo; tail -c 262144 "$file"; } | tail -c 262144 | tail -n +2 | tail -n "$COUNT"
