@@ -5,6 +5,7 @@
 pub(crate) mod exploration;
 mod finish;
 pub(crate) mod formats;
+mod groups;
 mod hold;
 pub(crate) mod lines;
 pub(crate) mod logs;

@@ -7,6 +7,7 @@ use banquet_core::plan::and_more;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::text::action_title;
 
+use crate::report::groups::group_by;
 use crate::report::lines::details::{first_failed_test, quotes_test, repeats_reason};
 use crate::report::lines::line::{Level, Line, word};
 use crate::report::lines::text::{SHORT, capital, count_of, path, safe};
@@ -84,20 +85,13 @@ pub fn describe(progress: &Progress, more: More<'_>) -> Vec<Line> {
 
 fn group_failures<'a>(progress: &'a Progress, subject: &'a Subject) -> Vec<Vec<Account<'a>>> {
     let suites: HashMap<&String, &String> = subject.members.iter().zip(&subject.suites).collect();
-    let mut groups: Vec<Vec<Account<'_>>> = Vec::new();
-    let mut positions = HashMap::new();
-    for failed in &subject.failures {
+    let accounts = subject.failures.iter().map(|failed| {
         let instance = failed.place.instance.as_ref();
         let suite = instance.and_then(|instance| suites.get(instance).copied());
         let names = instance.into_iter().chain(suite).map(String::as_str);
-        let account = Account::new(progress, subject, failed, names.collect());
-        let position = *positions.entry(account.shape()).or_insert(groups.len());
-        match groups.get_mut(position) {
-            Some(group) => group.push(account),
-            None => groups.push(vec![account]),
-        }
-    }
-    groups
+        Account::new(progress, subject, failed, names.collect())
+    });
+    group_by(accounts, Account::shape)
 }
 
 fn describe_group(progress: &Progress, group: &[Account<'_>], more: More<'_>) -> Vec<String> {

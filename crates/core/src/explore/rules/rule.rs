@@ -16,9 +16,9 @@ pub(in crate::explore) struct Rule {
     pub key: &'static str,
     /// The word of the rule that one bug commonly breaks in its place, or its own.
     pub family: &'static str,
-    /// What the cluster does if a breach lasts, such as "does not recover". `{}` stands for the damaged writes.
+    /// The words for a breach that lasts, such as "does not recover". `{}` stands for the damaged writes.
     pub damage: Option<&'static str>,
-    /// What it does if a breach ends by itself. `{}` stands for the time.
+    /// The words for a breach that ends by itself. `{}` stands for the time.
     pub delay: Option<&'static str>,
     /// Without one, its key takes only `true` and `false`.
     pub default_limit: Option<Duration>,

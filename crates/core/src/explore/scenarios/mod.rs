@@ -68,7 +68,7 @@ pub fn list_faults(of_links: bool) -> Vec<&'static str> {
     faults
 }
 
-/// What happens to the member or on the link, such as "loses power".
+/// The effect of `fault` on its member or link, such as "loses power".
 pub fn describe_fault(fault: &str) -> &'static str {
     let first = ALL.iter().find(|scenario| scenario.fault == fault);
     first.map_or("", |scenario| scenario.title)

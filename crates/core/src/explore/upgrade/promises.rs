@@ -5,7 +5,7 @@ pub(in crate::explore) struct Promise {
     pub word: &'static str,
     /// Its key in `rules`.
     pub key: &'static str,
-    /// What the cluster does if it breaks the promise.
+    /// The words for a broken promise.
     pub damage: &'static str,
     /// Whether by default only a cluster with replicas makes it.
     pub needs_replicas: bool,

@@ -142,7 +142,7 @@ struct Builder<'a> {
     owned: HashMap<usize, Arc<Instance>>,
     copied: HashSet<usize>,
     copy_count: usize,
-    /// Of the multisuite whose clusters are being built.
+    /// The last platform of the multisuite whose clusters are being built.
     last_platform: Option<&'a str>,
     sources: &'a Sources,
     problems: &'a mut Problems,

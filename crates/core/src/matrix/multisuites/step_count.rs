@@ -91,7 +91,7 @@ fn too_many_steps() -> Problem {
     )
 }
 
-/// What a multisuite passes on to those that extend it.
+/// The suites and step counts that a multisuite passes on to those that extend it.
 struct Counted<'a> {
     suites: HashSet<&'a str>,
     /// By platform.

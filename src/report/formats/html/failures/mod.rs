@@ -14,12 +14,13 @@ use maud::{Markup, html};
 
 use super::log::Log;
 use super::markup::{Clock, Text, first_few, message, moment, section, took};
+use crate::report::groups::group_by;
 use crate::report::lines::details::quotes_test;
 use crate::report::lines::text::count_of;
 use crate::report::stored::replay::Replay;
 pub use card::Card;
 use card::{INDENT, first_line, list_cards};
-use shapes::{Names, group_by};
+use shapes::Names;
 
 /// The entries, and the failures in each, that are shown in full. The table of steps has the others.
 const MAX_GROUPS: usize = 30;

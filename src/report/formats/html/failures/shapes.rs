@@ -1,7 +1,6 @@
 //! Decides which texts say the same, apart from names, numbers and ids.
 
-use std::collections::{HashMap, HashSet};
-use std::hash::Hash;
+use std::collections::HashSet;
 
 use banquet_core::verdict::{Test, Verdict};
 
@@ -49,21 +48,4 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_alphanumeric() && !"-_.".contains(letter))
         .map(|word| word.trim_matches(['-', '.']))
         .filter(|word| !word.is_empty())
-}
-
-/// Groups the items with equal keys, in the order of their first appearance.
-pub fn group_by<T, K: Eq + Hash>(
-    items: impl IntoIterator<Item = T>,
-    key: impl Fn(&T) -> K,
-) -> Vec<Vec<T>> {
-    let mut groups: Vec<Vec<T>> = Vec::new();
-    let mut indices = HashMap::new();
-    for item in items {
-        let index = *indices.entry(key(&item)).or_insert(groups.len());
-        if index == groups.len() {
-            groups.push(Vec::new());
-        }
-        groups[index].push(item);
-    }
-    groups
 }
