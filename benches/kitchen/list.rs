@@ -36,7 +36,31 @@ pub fn measure(table: &mut Table, runs: usize) {
         table.ratio(what, &found, "an empty process", most);
     }
     complete(table, runs);
+    pairs(table, runs);
     warnings(table, runs);
+}
+
+/// All pairs of four roles on five platforms, beside as many clusters with one platform each.
+fn pairs(table: &mut Table, runs: usize) {
+    let choice = "  platforms: {s1: all, s2: all, s3: all, s4: all}\n  combinations: pairs\n";
+    let [mixed, plain] = [(5, choice), (25, "")].map(|(platforms, keys)| {
+        project::with_config(&format!(
+            "driver: dummy\nplatforms:\n{}suites:\n{}multisuites:\n- name: m\n{keys}  steps: [converge all]\n",
+            names("p", platforms),
+            names("s", 4)
+        ))
+    });
+    let found = pair(
+        runs * 3,
+        || time(&mut mixed.command("plan")),
+        || time(&mut plain.command("plan")),
+    );
+    table.ratio(
+        "`plan` of all pairs of four roles",
+        &found,
+        "25 clusters on one platform each",
+        1.5,
+    );
 }
 
 /// Ten times as many warnings may take about ten times as long.

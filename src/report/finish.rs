@@ -1,5 +1,6 @@
 //! What a [`Report`] prints when the run has ended.
 
+use std::collections::HashSet;
 use std::io::Write;
 
 use banquet_core::run::Event;
@@ -8,8 +9,9 @@ use banquet_core::verdict::Verdict;
 use super::formats::ci;
 use super::lines::line::{Kind, Line, paragraph};
 use super::lines::text::{minutes, wrap_around_commands};
+use super::platforms::Grid;
 use super::terminal::failures::{self, More};
-use super::terminal::{ending, summary};
+use super::terminal::{ending, grid, summary};
 use super::{Report, Screen};
 
 /// Columns in front of a word of the kitchen.
@@ -35,7 +37,8 @@ impl Report {
         let columns = self.options.columns.unwrap_or(summary::COLUMNS);
         let table = summary::table(self.shown_progress(), quiet, columns.saturating_sub(MARGIN));
         let plain = table.is_empty() && verdict.warning_count() == 0;
-        let summary = [table, ending::warnings(&verdict)].concat();
+        let grids = grid::lines(&verdict, columns.saturating_sub(MARGIN));
+        let summary = [table, grids, ending::warnings(&verdict)].concat();
         if !plain && self.folded.is_some() {
             self.log_paragraph(event, "Summary", &summary);
             self.show_short_summary(&verdict, columns.saturating_sub(MARGIN));
@@ -73,10 +76,14 @@ impl Report {
 
     /// The rows of the steps are on the screen already.
     fn show_short_summary(&mut self, verdict: &Verdict, columns: usize) {
-        let mut words = ending::warnings(verdict);
+        let mut words = Vec::new();
         if self.progress.subjects.len() > 1 {
-            words.splice(..0, summary::subjects(&self.progress, columns));
+            let in_grids: HashSet<usize> =
+                Grid::all(verdict).iter().flat_map(Grid::subjects).collect();
+            words = summary::subjects(&self.progress, &in_grids, columns);
         }
+        words.extend(grid::lines(verdict, columns));
+        words.extend(ending::warnings(verdict));
         if !words.is_empty() {
             for line in paragraph("Summary", &words) {
                 self.show_fitted(&line);

@@ -9,6 +9,7 @@ mod groups;
 mod hold;
 pub(crate) mod lines;
 pub(crate) mod logs;
+mod platforms;
 pub(crate) mod stored;
 pub(crate) mod terminal;
 

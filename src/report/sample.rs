@@ -120,6 +120,7 @@ impl SampleRun {
             cluster: !steps.is_empty(),
             suite: suite(name),
             platform: "centos-7".into(),
+            combination: Vec::new(),
             items: numbers.collect(),
             steps,
         })

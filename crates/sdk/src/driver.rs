@@ -13,8 +13,8 @@ use crate::network::PlainNetwork;
 use crate::power_control::{Power, PowerControl, Shutdown, Switch};
 use crate::{
     Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Modules, Network,
-    Peers, PluginInfo, Result, Routes, Services, SnapshotControl, Snapshots, State, Status,
-    async_trait,
+    NetworkScope, Peers, PluginInfo, Result, Routes, Services, SnapshotControl, Snapshots, State,
+    Status, async_trait,
 };
 
 /// Facts about a driver and its machines, which hold with any settings.
@@ -121,6 +121,12 @@ pub trait Driver: Send + Sync {
 
     /// Facts about the driver and its machines.
     fn capabilities(&self) -> Capabilities;
+
+    /// The network of a cluster's member with these settings. A plugin in another process is asked
+    /// only once, with empty settings.
+    fn network_scope(&self, _settings: &crate::Section) -> NetworkScope {
+        NetworkScope::Unknown
+    }
 
     /// Checks the settings before anything runs. The kitchen has already checked their types and
     /// [`PluginInfo::paths`]. It must not contact a machine.

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use aws_sdk_ec2::config::Credentials;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, Orphan, PluginInfo, Power,
-    Result, SnapshotControl, Snapshots, State, Status, WeakSetting, async_trait,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, NetworkScope, Orphan,
+    PluginInfo, Power, Result, Section, SnapshotControl, Snapshots, State, Status, WeakSetting,
+    async_trait,
 };
 use banquet_sdk_tools::provider::cloud::ingress;
 use banquet_sdk_tools::settings::weaker;
@@ -77,6 +78,10 @@ impl Driver for Ec2 {
             transport: Some("ssh".into()),
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, _: &Section) -> NetworkScope {
+        NetworkScope::Cloud
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {

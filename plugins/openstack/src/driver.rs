@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use banquet_macros::async_trait;
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Finding, LocalPath, Network, Orphan, Peers, PluginInfo,
-    Power, Result, State, Status, WeakSetting,
+    Capabilities, Context, Driver, Error, Finding, LocalPath, Network, NetworkScope, Orphan, Peers,
+    PluginInfo, Power, Result, Section, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::provider::cloud::ingress;
 use banquet_sdk_tools::settings::weaker;
@@ -72,6 +72,10 @@ impl Driver for OpenStack {
             transport: Some("ssh".into()),
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, _: &Section) -> NetworkScope {
+        NetworkScope::Cloud
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

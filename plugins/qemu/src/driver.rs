@@ -10,8 +10,8 @@ use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, DiskFault, Driver, Error, Finding, Hypervisor, Links,
-    Network, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Routes,
-    SnapshotControl, Snapshots, State, Status, WeakSetting,
+    Network, NetworkScope, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result,
+    Routes, Section, SnapshotControl, Snapshots, State, Status, WeakSetting,
 };
 use banquet_sdk_tools::settings::weaker;
 
@@ -94,6 +94,10 @@ impl Driver for Qemu {
             transport: Some("ssh".into()),
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, _: &Section) -> NetworkScope {
+        NetworkScope::Closed
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

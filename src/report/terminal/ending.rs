@@ -9,10 +9,12 @@ use banquet_core::verdict::text::action_title;
 use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
 use super::failures::{self, More};
+use super::grid;
 use super::summary::{COLUMNS, rows, table};
 use crate::report::lines::line::Line;
 use crate::report::lines::text::count_of;
 use crate::report::lines::text::{SHORT, minutes, safe, short};
+use crate::report::platforms::describe_common_platform;
 
 /// So many of what took longest are named, if they took a second or more.
 const SLOWEST: usize = 3;
@@ -45,6 +47,7 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str, is_gate: boo
         More::Record { program }
     };
     for lines in [
+        grid::lines(verdict, COLUMNS),
         warnings(verdict),
         collected_files(verdict),
         texts(failures::describe(progress, more)),
@@ -136,6 +139,7 @@ pub fn last_words(verdict: &Verdict, program: &str, is_gate: bool) -> Vec<String
         lines[0] += "; the run FAILED";
         lines.push(format!("Reason: {reason}"));
     }
+    lines.extend(describe_common_platform(verdict));
     lines.extend(slowest(verdict));
     lines.extend(kept_machines(verdict, program));
     lines.extend(again(verdict, program, is_gate));

@@ -1,11 +1,12 @@
 //! What a terminal or a pipe shows. `printer` writes lines, `blocks` holds them back, and `compose` and
-//! `folded` leave some out. `live` draws the `view` of what runs now. `summary`, `failures` and `ending` close a run.
+//! `folded` leave some out. `live` draws the `view` of what runs now. `summary`, `grid`, `failures` and `ending` close a run.
 
 pub mod blocks;
 pub mod compose;
 pub mod ending;
 pub mod failures;
 pub mod folded;
+pub mod grid;
 pub mod live;
 pub mod printer;
 pub mod summary;

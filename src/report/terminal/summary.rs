@@ -30,12 +30,12 @@ pub fn table(progress: &Progress, brief: bool, columns: usize) -> Vec<String> {
     rows(progress, brief, columns)
 }
 
-/// One row for each cluster and instance.
-pub fn subjects(progress: &Progress, columns: usize) -> Vec<String> {
-    let rows: Vec<Row> = progress
-        .subjects
-        .iter()
-        .map(|subject| head(subject, &progress.run.platforms))
+/// One row for each cluster and instance, except for those whose index is in `left_out`.
+pub fn subjects(progress: &Progress, left_out: &HashSet<usize>, columns: usize) -> Vec<String> {
+    let subjects = progress.subjects.iter().enumerate();
+    let rows: Vec<Row> = subjects
+        .filter(|(index, _)| !left_out.contains(index))
+        .map(|(_, subject)| head(subject, &progress.run.platforms))
         .collect();
     fitted(&rows, columns)
 }

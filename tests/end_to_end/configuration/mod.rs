@@ -1,6 +1,7 @@
 //! How kitchen files are read, and which are refused.
 
 pub(crate) mod bad_input;
+mod combinations;
 pub(crate) mod corpus;
 pub(crate) mod example;
 pub(crate) mod facts;

@@ -2,6 +2,7 @@
 
 pub(crate) mod buildkit;
 pub(crate) mod built_images;
+mod client_server;
 pub(crate) mod engines;
 pub(crate) mod options;
 pub(crate) mod podman_images;

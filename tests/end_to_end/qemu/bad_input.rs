@@ -146,14 +146,11 @@ fn a_full_disk_of_the_workstation_is_no_verdict() {
 }
 
 #[test]
-fn a_peer_of_another_driver_gets_a_warning() {
+fn a_peer_of_another_driver_is_refused() {
     let keys = json!({"image": null, "kernel": "kitchen.yml", "initrd": null});
     let rest = "platforms: [{name: vm}]\nsuites: [{name: a}, {name: b, driver: {name: sandbox}}]\n\
                 multisuites: [{name: m, steps: [converge a, converge b]}]";
     let ran = with_config(&keys, rest).kitchen("validate");
-    assert!(
-        ran.transcript().contains("b cannot reach a"),
-        "{}",
-        ran.transcript()
-    );
+    ran.exits(3)
+        .prints("a on vm and b on vm cannot reach each other");
 }

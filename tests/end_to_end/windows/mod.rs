@@ -6,6 +6,7 @@
     feature = "ssh"
 ))]
 
+mod beside_linux;
 mod plugins;
 mod steps;
 mod transport;

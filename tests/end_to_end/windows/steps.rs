@@ -52,7 +52,7 @@ fn the_fixture_passes_with_a_heartbeat_and_a_partition() {
 #[test]
 fn a_fault_that_would_have_no_effect_is_refused() {
     let machine = StandIn::start("");
-    fixture(&machine, "  - {step: drop client, percent: 5}")
+    fixture(&machine, "  - {step: delay web | client, by: 1s}")
         .kitchen("test")
         .exits(3)
         .complains("has Windows");

@@ -75,8 +75,7 @@ pub(super) fn change_compose(tree: &mut Map) {
 
 /// Adds `based_on.steps` to the steps of its multisuite.
 pub(super) fn append_steps(tree: &mut Map) {
-    let [Some(name), Some(platform), Some(steps)] =
-        ["multisuite", "platform", "steps"].map(|it| setting(tree, it).cloned())
+    let [Some(name), Some(steps)] = ["multisuite", "steps"].map(|it| setting(tree, it).cloned())
     else {
         return;
     };
@@ -87,11 +86,7 @@ pub(super) fn append_steps(tree: &mut Map) {
             continue;
         };
         let own = &mut multisuite.entry("steps".into()).or_default().node;
-        let added = steps
-            .as_list()
-            .unwrap_or_default()
-            .iter()
-            .map(|it| on_platform(it, &platform));
+        let added = steps.as_list().unwrap_or_default().iter().cloned();
         own.value = Value::List(
             own.as_list()
                 .unwrap_or_default()
@@ -102,20 +97,6 @@ pub(super) fn append_steps(tree: &mut Map) {
         );
         keep_lineage(tree, key, &name);
     }
-}
-
-/// Other platforms may lack the members of `step`.
-fn on_platform(step: &Node, platform: &Node) -> Node {
-    let mut step = if step.as_str().is_some() {
-        step.clone().under("step")
-    } else {
-        step.clone()
-    };
-    if let Value::Map(keys) = &mut step.value {
-        let includes = &mut keys.entry("includes".into()).or_default().node;
-        (includes.value, includes.span) = (Value::List(vec![platform.clone()]), platform.span);
-    }
-    step
 }
 
 /// Removes the multisuites that `name` does not extend. Its heirs would inherit the new steps.

@@ -1,6 +1,6 @@
 //! The keys of kitchen.yml outside of steps and of plugins.
 
-use super::key::{Key, NAMES, Type, keys};
+use super::key::{Key, NAMES, PLATFORM_FILTER, Type, keys};
 
 /// The top level of a file, without [`SECTIONS`].
 pub(crate) const TOP: &[Key] = keys! {
@@ -90,7 +90,7 @@ const BASED_ON: &[Key] = keys! {
     file: Text, required;
     /// The multisuite of the cluster.
     multisuite: Text, required;
-    /// The platform of the cluster.
+    /// The platform of the cluster, or its combination of platforms.
     platform: Text, required;
     /// The number of its own steps that run first.
     after: Count, default "all";
@@ -322,10 +322,14 @@ pub(crate) const MULTISUITE: &[Key] = keys! {
     suites: NAMES, default "the suites that its steps name";
     /// A multisuite whose steps run first, on machines of this one: `NAME-SUITE-PLATFORM`.
     extends: Text;
-    /// Platforms on which it is a cluster.
-    includes: NAMES, default "all";
-    /// Platforms on which it is not.
-    excludes: NAMES;
+    /// The platforms of each suite or role, such as `{server: [centos-7, debian-12], client: all}`. Each combination is a cluster.
+    platforms: Map(&NAMES), default "all members share one platform";
+    /// With `pairs`, there are only enough combinations for each two platforms of two keys to meet.
+    combinations: Either(&[Word("all"), Word("pairs")]), default "all";
+    /// Platforms on which it is a cluster, or combinations such as `{client: debian-12}`.
+    includes: PLATFORM_FILTER, default "all";
+    /// Platforms or combinations on which it is not.
+    excludes: PLATFORM_FILTER;
     /// The release at which the cluster starts: a git ref, a directory, or variables as `NAME=VALUE`.
     release: RELEASE, default "the working tree";
     /// The steps, in order. The first failure ends the test.

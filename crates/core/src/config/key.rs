@@ -71,6 +71,15 @@ use Type::{Either, List, Null, Number, Text, Titled};
 pub(crate) const DURATION: Type = Titled("duration", &Either(&[Number, Text]));
 pub(crate) const TEXT_OR_NUMBER: Type = Titled("text or number", &Either(&[Number, Text]));
 pub(crate) const NAMES: Type = Either(&[Text, List(&Text), Null]);
+pub(crate) const PLATFORM_FILTER: Type = Titled(
+    "text, map or list",
+    &Either(&[
+        Text,
+        Type::Map(&NAMES),
+        List(&Either(&[Text, Type::Map(&NAMES)])),
+        Null,
+    ]),
+);
 pub(crate) const SCALAR: Type = Either(&[Text, Number, Type::Flag, Null]);
 pub(crate) const ANY_MAP: Type = Type::Map(&Type::Any);
 /// A step or a block.

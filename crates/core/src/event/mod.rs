@@ -16,7 +16,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::matrix::{WeakPass, phases};
+use crate::matrix::{PlatformChoice, WeakPass, phases};
 pub use decision::Decision;
 pub use failure::{Cause, Failure, FailureKind};
 
@@ -189,8 +189,11 @@ pub enum EventKind {
         cluster: bool,
         /// Name of its multisuite; of an instance by itself that of its suite.
         suite: String,
-        /// The platform, as the configuration names it (`debian-12`).
+        /// The platform, as the configuration names it (`debian-12`), or the name of a combination.
         platform: String,
+        /// The platform of each key, if its multisuite has `platforms`.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        combination: Vec<PlatformChoice>,
         /// All steps of a cluster, each block before the steps in it.
         steps: Vec<Planned>,
         /// What the plan has, in order: actions of all members by their word, numbered steps by

@@ -7,8 +7,9 @@ use banquet_stack::compose;
 use banquet_system::os::file_name_key;
 use banquet_system::text;
 
+use super::filter::Filter;
 use super::keeping::Keeping;
-use super::names::{filter, joined, name_span};
+use super::names::{joined, name_span};
 use super::plugins::Plugins;
 use super::{limits, size, steps};
 use crate::config::file_keys::PROGRAM;
@@ -143,8 +144,12 @@ fn instances(
     let mut levels = Levels::new(config, plugins);
     let mut instances = Vec::new();
     for suite in suites {
-        let Some(filter) = filter(suite.node, &config.sources, problems) else {
-            continue;
+        let filter = match Filter::of_suite(suite.node) {
+            Ok(filter) => filter,
+            Err(bad) => {
+                problems.push(bad.into_problem(&config.sources));
+                continue;
+            }
         };
         let passing = platforms
             .iter()

@@ -2,6 +2,7 @@
 //! Pure data; called by the plan and the command line, calls the configuration and the parsers of steps.
 
 mod build;
+mod filter;
 mod keeping;
 pub(crate) mod limits;
 mod model;
@@ -9,6 +10,7 @@ mod multisuites;
 mod names;
 pub mod pattern;
 pub(crate) mod phases;
+mod placement;
 mod plugins;
 mod salvage;
 pub mod schema;
@@ -21,6 +23,7 @@ pub(crate) mod steps;
 pub(crate) mod tests;
 pub(crate) mod values;
 
+pub(crate) use filter::{Filter, find_overruled_exclusion, strangers};
 pub(crate) use keeping::Keeping;
 pub(crate) use keeping::Limits;
 pub use keeping::snapshot_name;
@@ -33,6 +36,7 @@ pub use model::kind::Kind;
 pub(crate) use model::omissions::Omission;
 pub(crate) use model::options::{FailureReason, Repeat, StepGroup, StepOptions};
 pub(crate) use model::own_fault::OwnFault;
+pub use model::platform_choice::PlatformChoice;
 pub use model::settings::Settings;
 pub(crate) use model::step::{Action, Block, StepNode, each};
 pub use model::step::{Part, Step};
@@ -40,8 +44,7 @@ pub(crate) use model::time_limit::TimeLimit;
 pub use model::weak_pass::{WarningCode, WeakPass};
 pub(crate) use model::window::Window;
 pub(crate) use multisuites::based_on::list_setup;
-pub(crate) use names::strangers;
-pub(crate) use names::{Filter, find_overruled_exclusion, joined as instance_name};
+pub(crate) use names::joined as instance_name;
 pub use plugins::{NoPlugins, Plugins};
 pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};

@@ -168,7 +168,10 @@ impl Matrix {
         found.instances = kept(&self.instances, |instance| matches(&instance.name));
         if found.is_empty() {
             // Names of instances have no dots, those of platforms do.
-            found.clusters = kept(&self.clusters, |cluster| cluster.platform == pattern);
+            found.clusters = kept(&self.clusters, |cluster| {
+                let mut members = cluster.members.iter();
+                cluster.platform == pattern || members.any(|member| member.platform == pattern)
+            });
             if found.clusters.is_empty() {
                 found.instances = kept(&self.instances, |instance| instance.platform == pattern);
             }

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::limits;
 use super::multisuites::step_count;
 use super::plugins::Plugins;
+use super::sections::levels::items;
 use super::steps::{Cast, Reader, Suites};
 use crate::config::{Config, Error, Problem, Problems};
 use crate::matrix::model::cluster::Cluster;
@@ -32,6 +33,8 @@ pub(crate) fn read_single_step(
     let suites = Suites::new(suites, &cluster.members);
     step_count::check_step(&node, &suites)?;
     let changes_members = |step: &Step| step.form().changes_members();
+    let platforms = items(&config.tree, "platforms");
+    let platforms: Vec<&str> = platforms.iter().map(|platform| platform.name).collect();
     let mut reader = Reader {
         sources: &sources,
         suites: &suites,
@@ -39,7 +42,9 @@ pub(crate) fn read_single_step(
         problems: &mut problems,
         beside: false,
         filters: Vec::new(),
-        platforms: &[&cluster.platform],
+        placements: std::slice::from_ref(&cluster.placement),
+        platform_keys: &cluster.placement.keys(),
+        platforms: &platforms,
         limit: limit.as_ref(),
         refused: Vec::new(),
         rolling: false,
@@ -49,7 +54,7 @@ pub(crate) fn read_single_step(
     };
     let parsed = reader.list(std::slice::from_ref(&node)).pop();
     let members = cluster.members.iter().map(AsRef::as_ref).collect();
-    let mut cast = Cast::new(&cluster.platform, members, &roles);
+    let mut cast = Cast::new(&cluster.placement, members, &roles);
     cast.changes_members |= reader.changes_members;
     let refused = reader.refused;
     let step = parsed.and_then(|parsed| parsed.on(&mut cast));

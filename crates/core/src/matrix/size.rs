@@ -8,7 +8,7 @@ use std::collections::HashSet;
 
 use banquet_sdk::names;
 
-use super::names::Filter;
+use super::filter::Filter;
 use crate::config::{self, Config, Node, Problem, Span, Value};
 use crate::matrix::model::cluster::Matrix;
 use crate::matrix::sections::levels::Item;
@@ -143,7 +143,7 @@ pub(super) fn check_names(matrix: &Matrix, config: &Config) -> Option<Problem> {
 /// The platforms that the filter of `node` accepts. An invalid filter is reported later.
 fn accepted_platforms<'a>(node: &Node, platforms: &'a [Item<'a>]) -> Vec<&'a Item<'a>> {
     let accepted = |filter: Filter| platforms.iter().filter(|it| filter.lets(it.name)).collect();
-    Filter::of(node).map(accepted).unwrap_or_default()
+    Filter::of_suite(node).map(accepted).unwrap_or_default()
 }
 
 #[cfg(test)]

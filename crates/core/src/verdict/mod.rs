@@ -18,7 +18,7 @@ pub mod text;
 use std::collections::HashSet;
 
 use crate::event::{Cause, Failure};
-use crate::matrix::WeakPass;
+use crate::matrix::{PlatformChoice, WeakPass};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -64,6 +64,9 @@ pub struct Subject {
     /// Name of its multisuite; of an instance by itself that of its suite.
     pub suite: String,
     pub platform: String,
+    /// The platform of each key, if its multisuite has `platforms`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub combination: Vec<PlatformChoice>,
     /// The command's word (`test`).
     pub command: String,
     /// What the plan had, in order: actions of all members by their word, steps by their number.

@@ -92,6 +92,7 @@ impl Subject {
             cluster: subject.cluster,
             suite: subject.suite.clone(),
             platform: subject.platform.clone(),
+            combination: subject.combination.clone(),
             command: subject.command.clone(),
             items: subject.items.clone(),
             members: subject.members.clone(),

@@ -80,6 +80,13 @@ impl Driver for Remote {
         }
     }
 
+    fn network_scope(&self, _: &banquet_sdk::Section) -> banquet_sdk::NetworkScope {
+        let hello = self.0.hello();
+        hello
+            .map(|hello| hello.capabilities.network_scope.clone())
+            .unwrap_or_default()
+    }
+
     fn check(&self, cx: &Context) -> Result<()> {
         self.0.check(cx, Request::CheckDriver(plain(cx)))
     }

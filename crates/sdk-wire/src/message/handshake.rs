@@ -123,6 +123,8 @@ pub struct Capabilities {
     pub snapshots: banquet_sdk::Snapshots,
     /// A driver's machine is the workstation itself: none of its files are the kitchen's to write.
     pub workstation: bool,
+    /// The network of a driver's machines.
+    pub network_scope: banquet_sdk::NetworkScope,
     /// The transport that reaches a driver's machines where the configuration names none.
     pub transport: Option<String>,
 }

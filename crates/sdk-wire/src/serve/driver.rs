@@ -21,6 +21,7 @@ pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
         filters: true,
         snapshots: driver.snapshot_kind(),
         workstation: can.workstation,
+        network_scope: driver.network_scope(&banquet_sdk::Section::default()),
         transport: can.transport.map(std::borrow::Cow::into_owned),
         ..capable(PluginKind::Driver)
     };

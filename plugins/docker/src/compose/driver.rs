@@ -9,8 +9,8 @@ use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Network, Orphan, Peers,
-    PluginInfo, Relay, RelayPlace, Result, Routes, Services, State, Status,
+    Capabilities, Context, Driver, Error, Feature, Finding, InsideFault, Network, NetworkScope,
+    Orphan, Peers, PluginInfo, Relay, RelayPlace, Result, Routes, Section, Services, State, Status,
 };
 use banquet_stack::compose::{NAME, Program, Project, Service};
 
@@ -110,6 +110,10 @@ impl Driver for Compose {
             may_change_address: true,
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, _: &Section) -> NetworkScope {
+        NetworkScope::Engine("the networks of the Compose project".into())
     }
 
     fn services(&self) -> Option<&dyn Services> {

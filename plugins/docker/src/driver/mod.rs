@@ -12,8 +12,8 @@ use banquet_sdk::main_process::MainProcess;
 use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Network, Orphan, Peers,
-    PluginInfo, RelayPlace, Result, Routes, Section, SnapshotControl, State, Status,
+    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Network, NetworkScope,
+    Orphan, Peers, PluginInfo, RelayPlace, Result, Routes, Section, SnapshotControl, State, Status,
 };
 use serde_json::{Map, Value};
 
@@ -37,7 +37,7 @@ use crate::engine::client::Engine;
 use crate::engine::endpoint::Surroundings;
 use crate::engine::tls;
 use crate::images::{package, prepare, snapshot};
-use crate::networks::planned::container_networks;
+use crate::networks::planned::{container_networks, container_scope};
 use crate::networks::reach::Destination;
 use crate::networks::{links, network, project_network, shared_network, subnet};
 use crate::power::refusals;
@@ -88,6 +88,10 @@ impl Driver for Docker {
             may_change_address: true,
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, settings: &Section) -> NetworkScope {
+        container_scope(settings)
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

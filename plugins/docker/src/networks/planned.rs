@@ -1,6 +1,6 @@
 //! Tells the planner which networks a container will be on.
 
-use banquet_sdk::Section;
+use banquet_sdk::{NetworkScope, Section};
 use serde_json::Value;
 
 /// The networks of a container, beginning with the one that has its address. None if only the
@@ -21,6 +21,28 @@ pub(crate) fn container_networks(section: &Section) -> Option<Vec<&str>> {
     let names: Vec<&str> = networks.into_iter().map(network_name).collect();
     let is_unknown = |name: &&str| ["host", "none"].contains(name) || name.contains([':', '$']);
     (!names.iter().any(is_unknown)).then_some(names)
+}
+
+/// A network that the user names may lead anywhere, as one with macvlan does.
+pub(crate) fn container_scope(section: &Section) -> NetworkScope {
+    if container_networks(section).is_none_or(|networks| networks != [""]) {
+        return NetworkScope::Unknown;
+    }
+    let keys = ["socket", "docker_host_url"];
+    let socket = keys
+        .iter()
+        .find_map(|key| section.values.get(*key)?.as_str());
+    // Local sockets and pipes are usually names of one engine.
+    let host = socket.and_then(|socket| {
+        let address = socket
+            .strip_prefix("tcp://")
+            .or(socket.strip_prefix("ssh://"))?;
+        address.rsplit('@').next()
+    });
+    NetworkScope::Engine(match host {
+        Some(host) => format!("a private network of the Docker engine at {host}"),
+        None => "a private network of Docker".into(),
+    })
 }
 
 /// The name in `NAME` or `name=NAME,ip=…`.

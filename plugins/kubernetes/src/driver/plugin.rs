@@ -2,8 +2,8 @@
 
 use banquet_sdk::power_control::{PowerControl, Shutdown, Switch};
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, Orphan, PluginInfo, Power,
-    Result, State, Status, WeakSetting, async_trait,
+    Capabilities, Context, Driver, Error, Feature, Finding, LocalPath, NetworkScope, Orphan,
+    PluginInfo, Power, Result, Section, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::settings::weaker::is_on;
 
@@ -91,6 +91,10 @@ impl Driver for Kubernetes {
             transport: Some("kubernetes".into()),
             ..Capabilities::default()
         }
+    }
+
+    fn network_scope(&self, _: &Section) -> NetworkScope {
+        NetworkScope::Cloud
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

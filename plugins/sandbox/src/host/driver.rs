@@ -9,8 +9,9 @@ use banquet_network::links::holders;
 use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::power_control::PowerControl;
 use banquet_sdk::{
-    Capabilities, Context, Disk, Driver, Error, Feature, Finding, LinkFault, Network, Orphan,
-    Peers, PluginInfo, Residue, Result, Routes, SnapshotControl, State, Status, WeakSetting,
+    Capabilities, Context, Disk, Driver, Error, Feature, Finding, LinkFault, Network, NetworkScope,
+    Orphan, Peers, PluginInfo, Residue, Result, Routes, Section, SnapshotControl, State, Status,
+    WeakSetting,
 };
 use banquet_sdk_tools::settings::weaker;
 use banquet_sdk_tools::shell::peer_files::root::Root;
@@ -226,6 +227,13 @@ impl Driver for SandboxDriver {
             transport: Some("sandbox".into()),
             is_volatile: true,
             ..Capabilities::default()
+        }
+    }
+
+    fn network_scope(&self, settings: &Section) -> NetworkScope {
+        match settings.parse::<Config>() {
+            Ok(config) if !config.internet.is_on() => NetworkScope::Closed,
+            _ => NetworkScope::Unknown,
         }
     }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::annotations::title;
 use crate::report::lines::text::{minutes, nonzero_counts, safe};
+use crate::report::platforms::describe_common_platform;
 
 use banquet_core::run::Outcome;
 use banquet_core::verdict::progress::{Progress, Subject};
@@ -53,6 +54,9 @@ pub(super) fn lines(progress: &Progress, secrets: &Secrets) -> Vec<String> {
         lines.push(row(subject, Counts::of(judged.cases.iter())));
     }
     lines.push(String::new());
+    if let Some(sentence) = describe_common_platform(&verdict) {
+        lines.extend([clean(&secrets.mask(&sentence)), String::new()]);
+    }
     for subject in &progress.subjects {
         for failed in &subject.failures {
             let failure = &failed.failure;

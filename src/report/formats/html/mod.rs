@@ -6,6 +6,7 @@ mod document;
 pub mod exploration;
 mod failures;
 mod files;
+mod grid;
 mod health;
 pub(crate) mod live;
 mod log;
@@ -90,6 +91,7 @@ fn page(
     let timeline = timeline::render(verdict, plots, observations, |subject| clock.focus(subject));
     let steps = steps::render(verdict, &failures, &log, clock);
     let sections = [
+        ("platforms", "Platforms", grid::render(verdict)),
         ("failures", "What failed", failures.render(&log, clock)),
         ("warnings", "Warnings", warnings(verdict)),
         ("files", "Logs and files", files::render(replay, gathered)),

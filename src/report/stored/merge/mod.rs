@@ -331,6 +331,7 @@ fn never_begun(name: &str) -> EventKind {
         cluster: true,
         suite: name.into(),
         platform: String::new(),
+        combination: Vec::new(),
         steps: Vec::new(),
         items: Vec::new(),
     }

@@ -29,8 +29,22 @@ impl StandIn {
 
     /// For the benchmarks, which go on without the stand-in.
     pub fn try_start(options: &str) -> Result<Self, &'static str> {
-        let starting = || {
-            let mut process = python()
+        Self::run(python(), options)
+    }
+
+    /// In the network namespace of the process `pid`, which has `address`. Its packets then cross real links.
+    pub fn start_in_namespace(pid: &str, address: &str) -> Self {
+        let python = python();
+        let mut command = Command::new("nsenter");
+        command.args(["--net", "--target", pid]);
+        command.arg(python.get_program()).args(python.get_args());
+        command.current_dir(python.get_current_dir().unwrap());
+        Self::run(command, &format!("--address {address}")).unwrap()
+    }
+
+    fn run(mut python: Command, options: &str) -> Result<Self, &'static str> {
+        let mut starting = || {
+            let mut process = python
                 .arg("serve.py")
                 .args(options.split_whitespace())
                 .stdin(Stdio::piped())

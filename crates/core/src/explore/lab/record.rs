@@ -85,6 +85,7 @@ impl Record {
             cluster: true,
             suite: cluster.multisuite.clone(),
             platform: cluster.platform.clone(),
+            combination: Vec::new(),
             members: Vec::new(),
             suites: Vec::new(),
             steps: Vec::new(),

@@ -1,4 +1,4 @@
-//! One multisuite on one platform, and all that a configuration describes.
+//! One multisuite on one platform or combination of platforms, and all that a configuration describes.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,16 +13,18 @@ use super::time_limit::TimeLimit;
 use super::weak_pass::{ACCEPT_KEY, WarningCode};
 use crate::config::Problem;
 use crate::matrix::keeping::Keeping;
+use crate::matrix::placement::Placement;
 
-/// One multisuite on one platform.
+/// One multisuite on one platform, or on one combination of platforms.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// `<multisuite>-<platform>` by the same name rules as an instance.
     pub name: String,
     /// The multisuite that makes this cluster (`shop` of `shop-debian-12`).
     pub multisuite: String,
-    /// The platform of the instance (`centos-7`).
+    /// The platform (`centos-7`), or the combination (`server-centos-7-client-debian-12`).
     pub platform: String,
+    pub(crate) placement: Arc<Placement>,
     /// The members, one a suite, in the order in which the steps first name them.
     pub members: Vec<Arc<Instance>>,
     /// The steps that apply to this platform, in order.

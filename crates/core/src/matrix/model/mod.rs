@@ -8,6 +8,7 @@ pub(super) mod kind;
 pub(super) mod omissions;
 pub(super) mod options;
 pub(super) mod own_fault;
+pub(super) mod platform_choice;
 mod release;
 pub(super) mod settings;
 pub(super) mod step;

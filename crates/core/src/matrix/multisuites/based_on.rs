@@ -13,6 +13,11 @@ use crate::matrix::model::step::{Step, StepNode};
 use crate::matrix::model::weak_pass::{ACCEPT_KEY, WarningCode};
 use crate::matrix::values::fields::Fields;
 
+/// The platform or combination of the only cluster, if the file has `based_on`.
+pub(super) fn platform(config: &Config) -> Option<&str> {
+    config.tree.get(KEY)?.node.get("platform")?.as_str()
+}
+
 pub(in crate::matrix) fn narrow(matrix: &mut Matrix, config: &Config, problems: &mut Problems) {
     if config.tree.contains_key(KEY) || config.tree.contains_key(FORMAT_KEY) {
         accept_omitted_tests(matrix);

@@ -1,34 +1,36 @@
-//! Makes the cluster of each multisuite on each platform, with its members and its steps.
+//! Makes the cluster of each multisuite on each platform or combination, with its members and its steps.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use banquet_system::os::file_name_key;
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 
 use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;
 use super::membership::SuiteNames;
 use super::multisuite::Multisuite;
-use crate::config::{Problem, Problems, Sources, Span, section};
+use super::platforms;
+use crate::config::{Node, Problem, Problems, Sources, Span, section};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
 use crate::matrix::model::step::StepNode;
 use crate::matrix::names::{joined, name_span};
+use crate::matrix::placement::Placement;
 use crate::matrix::sections::levels::Item;
 use crate::matrix::size::MAX_INSTANCES;
-use crate::matrix::steps::{Cast, Parsed};
+use crate::matrix::steps::{Cast, FilterUses, Parsed};
 
 /// Adds the clusters to `matrix`, and their members in place of the `originals`. In `multisuites`,
-/// parents come before their children.
+/// parents come before their children. Returns the places of the filters that let no step through.
 pub(super) fn add_clusters(
     matrix: &mut Matrix,
     multisuites: &[Multisuite<'_>],
     (originals, names): (&[Arc<Instance>], &SuiteNames<'_>),
-    (suites, platforms): (&[Item<'_>], &[Item<'_>]),
+    suites: &[Item<'_>],
     sources: &Sources,
     problems: &mut Problems,
-) {
+) -> Vec<Span> {
     let places = originals.iter().enumerate();
     let places = places.map(|(at, it)| ((it.suite.as_str(), it.platform.as_str()), at));
     let mut builder = Builder {
@@ -40,32 +42,28 @@ pub(super) fn add_clusters(
         owned: HashMap::new(),
         copied: HashSet::new(),
         copy_count: 0,
-        last_platform: None,
+        combined_suites: HashSet::new(),
+        filter_uses: FilterUses::new(),
+        proposals: HashMap::new(),
         sources,
         problems,
     };
-    let mut built: HashMap<(usize, usize), Arc<Cluster>> = HashMap::new();
-    'all: for multisuite in multisuites {
-        let mut names = platforms.iter().map(|platform| platform.name);
-        builder.last_platform = names.rfind(|name| multisuite.filter.lets(name));
-        for (column, platform) in platforms.iter().enumerate() {
-            let parent = multisuite.parent.map(|parent| built.get(&(parent, column)));
-            if matches!(parent, Some(None)) || !multisuite.filter.lets(platform.name) {
-                continue;
-            }
-            let cluster = builder.cluster(multisuite, platform.name, parent.flatten());
-            built.extend(cluster.map(|it| ((multisuite.position, column), Arc::new(it))));
-            if let Some(problem) = builder.exceeded_limit(multisuite) {
-                builder.problems.push(problem);
-                break 'all;
-            }
+    let mut built: BTreeMap<usize, Vec<Arc<Cluster>>> = BTreeMap::new();
+    for multisuite in multisuites {
+        let parents = multisuite.parent.and_then(|parent| built.get(&parent));
+        let clusters = builder.clusters(multisuite, parents);
+        built.insert(multisuite.position, clusters);
+        if let Some(problem) = builder.exceeded_limit(multisuite) {
+            builder.problems.push(problem);
+            break;
         }
     }
-    let mut built = Vec::from_iter(built);
-    built.sort_unstable_by_key(|(key, _)| *key);
-    matrix.clusters = built.into_iter().map(|(_, cluster)| cluster).collect();
+    let filter_uses = std::mem::take(&mut builder.filter_uses).into_iter();
+    matrix.clusters = built.into_values().flatten().collect();
     matrix.instances = builder.remaining_originals(!matrix.clusters.is_empty());
     add_copies(matrix, multisuites, sources, problems);
+    let idle = filter_uses.filter(|(_, is_used)| !is_used);
+    idle.map(|(span, _)| span).collect()
 }
 
 /// Adds the copies among the members to the instances, and reports names that are used twice.
@@ -142,44 +140,74 @@ struct Builder<'a> {
     owned: HashMap<usize, Arc<Instance>>,
     copied: HashSet<usize>,
     copy_count: usize,
-    /// The last platform of the multisuite whose clusters are being built.
-    last_platform: Option<&'a str>,
+    /// The suites that are members on a combination of platforms.
+    combined_suites: HashSet<&'a str>,
+    filter_uses: FilterUses,
+    /// The results of `propose_platforms`, by the position of the multisuite.
+    proposals: HashMap<usize, Option<String>>,
     sources: &'a Sources,
     problems: &'a mut Problems,
 }
 
 impl Builder<'_> {
-    /// `None` if no step applies to the platform.
+    /// `parents` has the clusters of the multisuite that it extends.
+    fn clusters(
+        &mut self,
+        multisuite: &Multisuite<'_>,
+        parents: Option<&Vec<Arc<Cluster>>>,
+    ) -> Vec<Arc<Cluster>> {
+        let by_platform = parents.into_iter().flatten();
+        let by_platform: HashMap<_, _> = by_platform
+            .map(|parent| (&parent.platform, parent))
+            .collect();
+        let mut clusters = Vec::new();
+        for placement in &multisuite.placements {
+            let parent = by_platform.get(&placement.name).copied();
+            if self.copy_count <= MAX_INSTANCES && (parents.is_none() || parent.is_some()) {
+                clusters.extend(self.cluster(multisuite, placement, parent).map(Arc::new));
+            }
+        }
+        self.check_keys(multisuite, &clusters);
+        clusters
+    }
+
+    /// `None` if no step applies to the placement.
     fn cluster(
         &mut self,
         multisuite: &Multisuite<'_>,
-        platform: &str,
+        placement: &Arc<Placement>,
         parent: Option<&Arc<Cluster>>,
     ) -> Option<Cluster> {
-        let index_of = |suite: &str| self.by_place.get(&(suite, platform)).copied();
+        let platform = placement.name.as_str();
+        let index_of = |suite: &str| {
+            let place = (suite, placement.platform_of(suite)?);
+            self.by_place.get(&place).copied()
+        };
         let inherited = parent.iter().flat_map(|parent| &parent.members);
         let mut members: IndexSet<usize> = inherited.filter_map(|it| index_of(&it.suite)).collect();
         let mut absent = Vec::new();
-        for (suite, span) in self.names.members(multisuite, platform) {
+        for (suite, span) in self.names.members(multisuite, placement) {
             match index_of(suite) {
                 Some(at) => drop(members.insert(at)),
                 None => absent.extend(span.map(|span| (suite, span))),
             }
         }
         members.extend(self.common.get(platform).into_iter().flatten());
-        let own_steps = self.steps(multisuite, platform, &members)?;
+        let own_steps = self.steps(multisuite, placement, &members)?;
         let mut steps = parent.map_or(Vec::new(), |it| inherited_steps(it).to_vec());
         steps.extend(own_steps);
         for (suite, span) in absent {
-            self.absent(suite, platform, multisuite, span);
+            self.absent(suite, placement, multisuite, span);
         }
-        let name = joined(multisuite.name, platform);
-        let members = members.iter().map(|at| self.member(*at, multisuite, &name));
+        let members = members
+            .iter()
+            .map(|at| self.member(*at, multisuite, placement));
         Some(Cluster {
             members: members.collect(),
-            name,
+            name: joined(multisuite.name, platform),
             multisuite: multisuite.name.to_owned(),
             platform: platform.to_owned(),
+            placement: placement.clone(),
             steps,
             settings: Arc::new(section(&multisuite.settings, self.sources)),
             origin: self.sources.origin(multisuite.node.span),
@@ -189,11 +217,22 @@ impl Builder<'_> {
         })
     }
 
-    fn member(&mut self, at: usize, multisuite: &Multisuite<'_>, cluster: &str) -> Arc<Instance> {
-        let mut member = Instance::clone(&self.originals[at]);
-        member.cluster = Some(cluster.to_owned());
+    fn member(
+        &mut self,
+        at: usize,
+        multisuite: &Multisuite<'_>,
+        placement: &Placement,
+    ) -> Arc<Instance> {
+        let original = &self.originals[at];
+        let mut member = Instance::clone(original);
+        member.cluster = Some(joined(multisuite.name, &placement.name));
+        let is_combined = placement.single_platform().is_none();
+        if is_combined {
+            self.combined_suites.insert(&original.suite);
+        }
         // The first multisuite that has a suite keeps its name, so adding one renames no machine.
         if multisuite.parent.is_none()
+            && !is_combined
             && !self.owned.contains_key(&at)
             && !member.is_compose_service()
         {
@@ -201,7 +240,7 @@ impl Builder<'_> {
             self.owned.insert(at, member.clone());
             return member;
         }
-        member.name = name_of_copy(&member, multisuite.name);
+        member.name = name_of_copy(&member, multisuite.name, placement);
         self.copied.insert(at);
         self.copy_count += 1;
         Arc::new(member)
@@ -212,8 +251,9 @@ impl Builder<'_> {
     fn remaining_originals(mut self, has_clusters: bool) -> Vec<Arc<Instance>> {
         let originals = self.originals.iter().enumerate();
         let remaining = originals.filter_map(|(at, original)| {
-            let is_replaced =
-                self.copied.contains(&at) || (has_clusters && original.is_compose_service());
+            let is_replaced = self.copied.contains(&at)
+                || self.combined_suites.contains(original.suite.as_str())
+                || (has_clusters && original.is_compose_service());
             let standalone = || (!is_replaced).then(|| original.clone());
             self.owned.remove(&at).or_else(standalone)
         });
@@ -234,43 +274,128 @@ impl Builder<'_> {
         )
     }
 
-    /// The steps for the platform; none where there are none.
+    /// The steps for the placement; none where there are none.
     fn steps(
         &mut self,
         multisuite: &Multisuite<'_>,
-        platform: &str,
+        placement: &Arc<Placement>,
         members: &IndexSet<usize>,
     ) -> Option<Vec<StepNode>> {
         let instances = self.originals;
         let mut cast = Cast::new(
-            platform,
+            placement,
             members.iter().map(|at| &*instances[*at]).collect(),
             &multisuite.roles,
         );
         cast.changes_members |= multisuite.changes_members;
-        cast.is_last = self.last_platform == Some(platform);
+        let last = multisuite.placements.last();
+        cast.is_last = last.is_some_and(|last| Arc::ptr_eq(last, placement));
         let steps = Parsed::resolve_all(&multisuite.steps, &mut cast);
+        // A misspelled platform has its own error.
+        if !multisuite.strange {
+            for (span, is_used) in &cast.filter_uses {
+                *self.filter_uses.entry(*span).or_default() |= is_used;
+            }
+        }
         self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)
     }
 
     /// A member that the matrix does not have on this platform.
-    fn absent(&mut self, suite: &str, platform: &str, multisuite: &Multisuite<'_>, step: Span) {
+    fn absent(
+        &mut self,
+        suite: &str,
+        placement: &Placement,
+        multisuite: &Multisuite<'_>,
+        step: Span,
+    ) {
+        let platform = placement.platform_of(suite).unwrap_or_default();
         let item = self.suites.get(suite);
         let filter = item.and_then(|item| {
             let map = item.node.as_map()?;
             map.get("includes").or_else(|| map.get("excludes"))
         });
         let name = multisuite.name;
+        if !self.proposals.contains_key(&multisuite.position) {
+            let proposal = self.propose_platforms(multisuite);
+            self.proposals.insert(multisuite.position, proposal);
+        }
+        let help = match (
+            placement.single_platform(),
+            &self.proposals[&multisuite.position],
+        ) {
+            (None, _) => {
+                format!("Change `platforms` of `{name}`, or let the suite run on `{platform}`.")
+            }
+            (Some(_), Some(key)) => format!(
+                "No one platform has all members. To give each its own, add `{key}` to `{name}`."
+            ),
+            (Some(_), None) => format!(
+                "Exclude `{platform}` from `{name}` or from this step as well, or let the suite run on it."
+            ),
+        };
         self.problems.push(
             Problem::error(format!(
                 "the suite `{suite}` is excluded on `{platform}`, where `{name}` needs it"
             ))
             .at(self.sources, step, "needed here")
-            .at(self.sources, filter.map(|entry| entry.key).unwrap_or_default(), "excluded here")
-            .help(format!(
-                "Exclude `{platform}` from `{name}` or from this step as well, or let the suite run on it."
-            )),
+            .at(
+                self.sources,
+                filter.map(|entry| entry.key).unwrap_or_default(),
+                "excluded here",
+            )
+            .help(help),
         );
+    }
+
+    /// The key `platforms` for a multisuite whose members have no platform in common.
+    fn propose_platforms(&self, multisuite: &Multisuite<'_>) -> Option<String> {
+        let members = self.names.named_members(multisuite);
+        let mut first_platforms = IndexMap::new();
+        let mut counts: HashMap<&str, usize> = HashMap::new();
+        for original in self.originals {
+            if members.contains(original.suite.as_str()) {
+                first_platforms
+                    .entry(&original.suite)
+                    .or_insert(&original.platform);
+                *counts.entry(&original.platform).or_default() += 1;
+            }
+        }
+        if first_platforms.len() < members.len()
+            || counts.values().any(|count| *count == members.len())
+        {
+            return None;
+        }
+        let keys = first_platforms
+            .iter()
+            .map(|(suite, platform)| format!("{suite}: {platform}"));
+        Some(format!(
+            "platforms: {{{}}}",
+            keys.collect::<Vec<_>>().join(", ")
+        ))
+    }
+
+    /// Reports the keys of `platforms` that would only multiply equal clusters.
+    fn check_keys(&mut self, multisuite: &Multisuite<'_>, clusters: &[Arc<Cluster>]) {
+        let Some(keys) = multisuite.node.get(platforms::KEY).and_then(Node::as_map) else {
+            return;
+        };
+        let mut used = HashSet::new();
+        for cluster in clusters {
+            let members = cluster.members.iter();
+            used.extend(members.filter_map(|member| cluster.placement.key_of(&member.suite)));
+        }
+        for (index, (key, entry)) in keys.iter().enumerate() {
+            if !clusters.is_empty() && !used.contains(&index) {
+                let name = multisuite.name;
+                self.problems.push(
+                    Problem::error(format!(
+                        "`{key}` in `platforms` is not a member of `{name}`"
+                    ))
+                    .at(self.sources, entry.key, "here")
+                    .help("Name it in a step or in `suites` of the multisuite, or remove it here."),
+                );
+            }
+        }
     }
 }

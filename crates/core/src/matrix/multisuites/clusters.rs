@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use indexmap::IndexMap;
+
 use super::cluster_builder::add_clusters;
 use super::extends::parents_first;
 use super::membership::SuiteNames;
 use super::multisuite::{Multisuite, read};
-use super::step_count;
-use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Sources};
+use super::platforms::{Placements, Placer};
+use super::{based_on, step_count};
+use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Sources, Span};
 use crate::matrix::limits;
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
@@ -36,7 +39,14 @@ pub fn add(
     let all = suites.iter().map(|suite| suite.name).collect();
     let whom = Suites::new(all, &matrix.instances);
     let order = parents_first(list, sources, problems);
-    if let Err(problem) = step_count::check_multisuites(list, &order, &whom, &names, sources) {
+    let placements = place_all(
+        list,
+        &order,
+        Placer::new(&whom, &names, sources),
+        config,
+        problems,
+    );
+    if let Err(problem) = step_count::check_multisuites(list, &order, &whom, &placements, sources) {
         problems.push(problem);
         return;
     }
@@ -56,6 +66,8 @@ pub fn add(
             problems,
             beside: false,
             filters: Vec::new(),
+            placements: &placements[&position].list,
+            platform_keys: &placements[&position].keys,
             platforms: &names,
             limit: limit.as_ref(),
             refused: Vec::new(),
@@ -74,11 +86,11 @@ pub fn add(
     let suite_names = SuiteNames::new(suites.iter().map(|suite| suite.name).collect(), &originals);
     suite_names.settle(&mut multisuites, sources, problems);
     check_names(&multisuites, suites, sources, problems);
-    add_clusters(
+    let idle_filters = add_clusters(
         matrix,
         &multisuites,
         (&originals, &suite_names),
-        (suites, platforms),
+        suites,
         sources,
         problems,
     );
@@ -93,7 +105,53 @@ pub fn add(
             refusals.push(comes_to_nothing(multisuite, &names, sources));
         }
     }
+    // With `based_on`, the other clusters are not built.
+    if sound && based_on::platform(config).is_none() {
+        refusals.extend(
+            idle_filters
+                .into_iter()
+                .map(|span| runs_nowhere(span, sources)),
+        );
+    }
     matrix.refusals = refusals;
+}
+
+/// The placements of each multisuite in `order`, by its position. One with an error has none.
+fn place_all(
+    list: &[Node],
+    order: &[(usize, Option<usize>)],
+    mut placer: Placer<'_>,
+    config: &Config,
+    problems: &mut Problems,
+) -> HashMap<usize, Placements> {
+    let mut all = HashMap::new();
+    for (position, parent) in order {
+        let inherited = parent.and_then(|parent| all.get(&parent));
+        let placed = placer.place(&list[*position], inherited, problems);
+        let mut placements = placed.unwrap_or_else(|problem| {
+            problems.push(problem);
+            Placements::default()
+        });
+        // Other clusters may lack the members of the steps that `based_on` adds.
+        if let Some(platform) = based_on::platform(config) {
+            placements
+                .list
+                .retain(|placement| placement.name == platform);
+        }
+        all.insert(*position, placements);
+    }
+    all
+}
+
+/// A step or block that its own `includes` or `excludes` leave out of every cluster: a test that it
+/// holds would never be run, and nobody would see it.
+fn runs_nowhere(span: Span, sources: &Sources) -> Problem {
+    Problem::error("this step is done on no platform")
+        .at(sources, span, "leaves it out everywhere")
+        .help(
+            "Together with those of the blocks and the multisuite around it, its `includes` and \
+             `excludes` leave no platform. Change them, or remove the step.",
+        )
 }
 
 fn find_omissions(
@@ -104,10 +162,10 @@ fn find_omissions(
 ) -> HashMap<String, Vec<Omission>> {
     let suites: HashMap<&str, &Item<'_>> = suites.iter().map(|it| (it.name, it)).collect();
     let multisuites: HashMap<&str, _> = multisuites.iter().map(|it| (it.name, it)).collect();
-    let mut outsiders: HashMap<&str, Vec<&Instance>> = HashMap::new();
+    let mut standalone: IndexMap<&str, HashMap<&str, &Instance>> = IndexMap::new();
     for instance in matrix.instances.iter().filter(|it| it.cluster.is_none()) {
-        let of_platform = outsiders.entry(&instance.platform).or_default();
-        of_platform.push(instance);
+        let of_suite = standalone.entry(&instance.suite).or_default();
+        of_suite.insert(&instance.platform, instance);
     }
     // A verifier counts as run if any cluster runs it.
     let mut verified = HashSet::new();
@@ -134,11 +192,13 @@ fn find_omissions(
             })
             .collect();
         let multisuite = multisuites[cluster.multisuite.as_str()];
-        if let Some(outsiders) = outsiders.get(cluster.platform.as_str())
-            && !multisuite.has_list
-        {
+        let outsiders = standalone.iter().filter_map(|(suite, by_platform)| {
+            by_platform.get(cluster.placement.platform_of(suite)?)
+        });
+        let outsiders: Vec<&Instance> = outsiders.copied().collect();
+        if !outsiders.is_empty() && !multisuite.has_list {
             let steps = multisuite.steps.iter();
-            let matches = steps.flat_map(|step| step.matching_outsiders(cluster, outsiders));
+            let matches = steps.flat_map(|step| step.matching_outsiders(cluster, &outsiders));
             // Most steps of a file may say `all`, and one change mends them together.
             let mut seen = HashSet::new();
             let matches = matches

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::matrix::model::instance::Instance;
 use crate::matrix::names::joined;
+use crate::matrix::placement::Placement;
 
 /// The indexes of the Compose services, which join every cluster, by platform.
 pub(in crate::matrix) fn common_members(instances: &[Arc<Instance>]) -> HashMap<&str, Vec<usize>> {
@@ -28,8 +29,17 @@ pub(in crate::matrix) fn common_suites(instances: &[Arc<Instance>]) -> HashSet<&
     suites
 }
 
-/// The name of the copy of `original` in the cluster of `multisuite`.
-pub(in crate::matrix) fn name_of_copy(original: &Instance, multisuite: &str) -> String {
-    let prefix = format!("{multisuite}-{}", original.suite);
-    joined(&prefix, &original.platform)
+/// The name of the copy of `original` in the cluster of `multisuite` with this placement.
+pub(in crate::matrix) fn name_of_copy(
+    original: &Instance,
+    multisuite: &str,
+    placement: &Placement,
+) -> String {
+    let suite = &original.suite;
+    let prefix = match placement.single_platform() {
+        Some(_) => format!("{multisuite}-{suite}"),
+        // The name of a combination has suites too, so the member's own stands apart.
+        None => format!("{suite}-in-{multisuite}"),
+    };
+    joined(&prefix, &placement.name)
 }

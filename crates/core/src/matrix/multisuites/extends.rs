@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::platforms;
 use crate::config::file_keys::MULTISUITE;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, merge_entry};
 use crate::matrix::model::cluster::Cluster;
@@ -107,6 +108,7 @@ pub(in crate::matrix) fn merge_settings(mut inherited: Map, own: &Map, sources: 
     for (key, entry) in own {
         match key.as_str() {
             "name" | "includes" | "excludes" | "suites" | "steps" => {}
+            platforms::KEY | platforms::COMBINATIONS_KEY => {}
             ACCEPT_KEY if inherited.contains_key(key) => append(&mut inherited, key, entry),
             _ => {
                 // A value that is not a map replaces a map.

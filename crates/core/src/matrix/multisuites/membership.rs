@@ -7,6 +7,7 @@ use super::copies::common_suites;
 use super::multisuite::Multisuite;
 use crate::config::{Problem, Problems, Sources, Span};
 use crate::matrix::Instance;
+use crate::matrix::placement::Placement;
 use crate::matrix::steps::names::meant;
 
 /// The suites of a file, as multisuites name them.
@@ -58,9 +59,9 @@ impl<'a> SuiteNames<'a> {
     fn in_steps(
         &self,
         multisuite: &Multisuite<'_>,
-        platform: Option<&str>,
+        placement: Option<&Placement>,
     ) -> Vec<(&'a str, Span)> {
-        self.resolve(multisuite.names_in_steps(platform))
+        self.resolve(multisuite.names_in_steps(placement))
     }
 
     fn written_in_steps(&self, multisuite: &Multisuite<'_>) -> Vec<(&'a str, Span)> {
@@ -79,20 +80,29 @@ impl<'a> SuiteNames<'a> {
             .collect()
     }
 
-    /// The suites that are members if they exist on `platform`. One with a place must exist there.
+    /// The suites that are members if they exist on their platform. One with a place must exist there.
     pub fn members(
         &self,
         multisuite: &Multisuite<'_>,
-        platform: &str,
+        placement: &Placement,
     ) -> Vec<(&'a str, Option<Span>)> {
-        let listed = self
-            .listed(multisuite)
-            .into_iter()
-            .map(|suite| (suite, None));
-        let named = self.in_steps(multisuite, Some(platform)).into_iter();
-        listed
-            .chain(named.map(|(suite, span)| (suite, Some(span))))
-            .collect()
+        let listed = self.listed(multisuite).into_iter();
+        let mut members: Vec<_> = listed.map(|suite| (suite, None)).collect();
+        let named = self.in_steps(multisuite, Some(placement)).into_iter();
+        members.extend(named.map(|(suite, span)| (suite, Some(span))));
+        if placement.single_platform().is_none() {
+            // The name of the cluster promises these, even if filters leave out all their steps.
+            let anywhere = self.in_steps(multisuite, None).into_iter();
+            let chosen = anywhere.filter(|(suite, _)| placement.key_of(suite).is_some());
+            members.extend(chosen.map(|(suite, _)| (suite, None)));
+        }
+        members
+    }
+
+    /// The suites that the steps name, on any platform.
+    pub fn named_members(&self, multisuite: &Multisuite<'_>) -> HashSet<&'a str> {
+        let named = self.in_steps(multisuite, None).into_iter();
+        named.map(|(suite, _)| suite).collect()
     }
 
     /// Checks the lists, and limits what patterns and roles add. Parents come before their children.

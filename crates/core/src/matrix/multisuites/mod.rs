@@ -11,4 +11,8 @@ mod membership;
 #[cfg(test)]
 mod membership_tests;
 pub(super) mod multisuite;
+mod pairs;
+mod platforms;
+#[cfg(test)]
+mod platforms_tests;
 pub(super) mod step_count;

@@ -1,6 +1,7 @@
 //! Reads one multisuite, independently of the platforms.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::extends::merge_settings;
 use crate::config::file_keys::{CREATE, MULTISUITE};
@@ -8,7 +9,9 @@ use crate::config::key::key_names;
 use crate::config::{
     Keys, Map, Node, Problem, Problems, Sources, Span, keys_of, named_item, releases,
 };
-use crate::matrix::names::{Filter, filter, name_span};
+use crate::matrix::filter::filter;
+use crate::matrix::names::name_span;
+use crate::matrix::placement::Placement;
 use crate::matrix::steps::{Parsed, Reader};
 use crate::matrix::values::acceptance::read_accepted_codes;
 use crate::matrix::values::fields::{Fields, unknown};
@@ -20,9 +23,8 @@ pub(in crate::matrix) struct Multisuite<'a> {
     pub position: usize,
     /// The position of the multisuite that it extends.
     pub parent: Option<usize>,
-    pub filter: Filter,
-    /// The filters of the multisuites that it inherits from, and its own.
-    filters: Vec<Filter>,
+    /// One for each cluster that it may have.
+    pub placements: Vec<Arc<Placement>>,
     /// Its settings, including the inherited ones.
     pub settings: Map,
     /// The names, patterns and roles of its own key `suites`.
@@ -33,7 +35,7 @@ pub(in crate::matrix) struct Multisuite<'a> {
     pub steps: Vec<Parsed>,
     pub roles: BTreeMap<String, String>,
     pub changes_members: bool,
-    /// Whether its own filter names platforms that there are not.
+    /// Whether a filter in it names platforms that there are not.
     pub strange: bool,
 }
 
@@ -42,11 +44,11 @@ impl Multisuite<'_> {
         self.parent.is_none() && self.listed.is_empty()
     }
 
-    /// The suites, patterns and roles of its own steps, on `platform` or on any.
-    pub(crate) fn names_in_steps(&self, platform: Option<&str>) -> Vec<(&str, Span)> {
+    /// The suites, patterns and roles of its own steps, in the cluster of `placement` or in any.
+    pub(crate) fn names_in_steps(&self, placement: Option<&Placement>) -> Vec<(&str, Span)> {
         let mut names = Vec::new();
         for step in &self.steps {
-            step.suites(platform, &mut names);
+            step.suites(placement, &mut names);
         }
         names
     }
@@ -77,8 +79,8 @@ pub(in crate::matrix) fn read<'a>(
         reader.problems,
     ));
     Fields::new(map, MULTISUITE, reader.sources, reader.problems).texts(releases::KEY);
-    let filter = filter(node, reader.sources, reader.problems)?;
-    let strange = reader.strangers(node);
+    filter(node, reader.sources, reader.problems)?;
+    reader.strangers(node);
     let steps = node.get("steps").and_then(Node::as_list);
     let Some(steps) = steps.filter(|steps| !steps.is_empty()) else {
         let span = match map.get("steps") {
@@ -96,10 +98,8 @@ pub(in crate::matrix) fn read<'a>(
     if let Some(parent) = parent {
         let own = std::mem::replace(&mut reader.roles, parent.roles.clone());
         reader.roles.extend(own);
-        reader.filters.clone_from(&parent.filters);
         reader.changes_members = parent.changes_members;
     }
-    reader.filters.push(filter.clone());
     let steps = reader.list(steps);
     let inherited = parent.map(|it| it.settings.clone()).unwrap_or_default();
     let listed = read_list(map, reader.sources, reader.problems);
@@ -110,13 +110,12 @@ pub(in crate::matrix) fn read<'a>(
         node,
         position,
         parent: parent.map(|it| it.position),
-        filter,
-        filters: std::mem::take(&mut reader.filters),
+        placements: reader.placements.to_vec(),
         settings: merge_settings(inherited, map, reader.sources),
         steps,
         roles: std::mem::take(&mut reader.roles),
         changes_members: reader.changes_members,
-        strange,
+        strange: !reader.refused.is_empty(),
     })
 }
 

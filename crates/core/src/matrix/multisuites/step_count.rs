@@ -5,10 +5,12 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::platforms::Placements;
 use crate::config::key::BLOCK_KEYS;
 use crate::config::{Node, Problem, Sources};
 use crate::matrix::Instance;
-use crate::matrix::names::{Filter, name_span};
+use crate::matrix::filter::Filter;
+use crate::matrix::names::name_span;
 use crate::matrix::size::estimate_bytes;
 use crate::matrix::steps::Suites;
 use crate::matrix::steps::form::{Form, Syntax};
@@ -25,7 +27,7 @@ pub(super) fn check_multisuites(
     multisuites: &[Node],
     order: &[(usize, Option<usize>)],
     suites: &Suites<'_>,
-    platforms: &[&str],
+    placements: &HashMap<usize, Placements>,
     sources: &Sources,
 ) -> Result<(), Problem> {
     let mut everyone = Members::new(suites.distinct.clone());
@@ -42,17 +44,19 @@ pub(super) fn check_multisuites(
         // A step is first read for all suites that it can mean, members or not.
         let read = count_all(&shapes, None, &mut everyone);
         let mut built = 0_usize;
-        let filter = Filter::of(node).unwrap_or_default();
-        for platform in platforms.iter().filter(|platform| filter.lets(platform)) {
+        for placement in &placements[position].list {
+            let platform = placement.name.as_str();
             let Some(inherited) = parent.map_or(Some(&0), |parent| parent.steps.get(platform))
             else {
                 continue;
             };
             let members = counted.suites.iter();
-            let members = members.filter_map(|suite| suites.instance(suite, platform));
+            let members =
+                members.filter_map(|suite| suites.instance(suite, placement.platform_of(suite)?));
+            // In a combination, all filters are assumed to pass.
             let own = count_all(
                 &shapes,
-                Some(platform),
+                placement.single_platform(),
                 &mut Members::new(members.collect()),
             );
             let steps = own.saturating_add(*inherited);
@@ -86,7 +90,7 @@ fn too_many_steps() -> Problem {
         "the clusters have more than {MAX_STEPS} steps, which is the limit"
     ))
     .help(
-        "A step counts once for each of its members on each platform, and as several if it has \
+        "A step counts once for each of its members on each platform or combination, and as several if it has \
          many or long settings. Use `repeat` for steps that recur, or split the configuration into several files.",
     )
 }

@@ -1,6 +1,6 @@
 //! Steps that belong together.
 
-use super::super::names::filter;
+use super::super::filter::filter;
 use super::Reader;
 use super::options::options;
 use super::parsed::{Body, Content, Parsed};

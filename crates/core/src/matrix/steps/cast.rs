@@ -2,17 +2,24 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use indexmap::IndexMap;
+
 use super::group::{Group, into_block};
 use super::names::{Selector, is_pattern, meant, plain, share};
 use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
+use crate::matrix::filter::Filter;
 use crate::matrix::model::choice::Choice;
 use crate::matrix::model::options::StepGroup;
 use crate::matrix::model::step::{Step, StepNode};
+use crate::matrix::placement::Placement;
+
+/// For the place of each filter, whether it has let a step through.
+pub(in crate::matrix) type FilterUses = IndexMap<Span, bool>;
 
 /// Who takes part in a cluster, and what is wrong with whom steps mean.
-pub struct Cast<'a> {
-    pub platform: &'a str,
+pub(crate) struct Cast<'a> {
+    pub placement: &'a Placement,
     pub members: Vec<&'a Instance>,
     suites: HashSet<&'a str>,
     /// The command of each role of the multisuite.
@@ -25,17 +32,21 @@ pub struct Cast<'a> {
     pub(crate) changes_members: bool,
     /// Whether no other cluster follows, so that this one can take the steps without copying them.
     pub(crate) is_last: bool,
+    pub(in crate::matrix) filter_uses: FilterUses,
+    /// The members that the filter of the current step leaves out.
+    left_out: HashSet<&'a str>,
 }
 
 impl<'a> Cast<'a> {
-    /// These members on this platform.
     pub fn new(
-        platform: &'a str,
+        placement: &'a Placement,
         members: Vec<&'a Instance>,
         roles: &'a BTreeMap<String, String>,
     ) -> Self {
         Self {
-            platform,
+            placement,
+            filter_uses: FilterUses::new(),
+            left_out: HashSet::new(),
             roles,
             suites: members.iter().map(|it| it.suite.as_str()).collect(),
             changes_members: members.iter().any(|member| member.comes_or_goes()),
@@ -48,7 +59,7 @@ impl<'a> Cast<'a> {
 
     /// All problems that resolving the steps has found.
     pub(crate) fn into_problems(mut self, sources: &Sources) -> Vec<Problem> {
-        let platform = self.platform;
+        let platform = &self.placement.name;
         let names: Vec<&str> = self.members.iter().map(|it| it.suite.as_str()).collect();
         let help = match names.as_slice() {
             [] => format!(
@@ -66,8 +77,12 @@ impl<'a> Cast<'a> {
 }
 
 impl Cast<'_> {
-    /// The block with a step for each member that `group` can mean.
-    pub(super) fn group(&mut self, group: &Group) -> Option<StepNode> {
+    /// The block with a step for each member that `group` can mean, and that passes `filter`.
+    pub(super) fn group(&mut self, group: &Group, filter: &Filter) -> Option<StepNode> {
+        if filter.span.is_some() {
+            let is_left_out = |suite: &&str| !self.placement.passes_for(filter, [*suite]);
+            self.left_out = self.suites.iter().copied().filter(is_left_out).collect();
+        }
         let mut shared = StepGroup {
             text: group.text.clone(),
             ..StepGroup::default()
@@ -85,6 +100,7 @@ impl Cast<'_> {
         } else {
             suites = self.all_meant(&group.names, group.span);
         }
+        self.left_out.clear();
         let suites: HashSet<String> = suites.into_iter().collect();
         let mut steps = Vec::new();
         for candidate in group
@@ -168,13 +184,10 @@ impl Cast<'_> {
     }
 
     fn meant(&mut self, name: &str, span: Span) -> Vec<String> {
-        if self.suites.contains(name) {
-            return vec![name.to_owned()];
-        }
-        let found: Vec<String> = meant(name, &self.members)
-            .into_iter()
-            .map(str::to_owned)
-            .collect();
+        let found = match self.suites.get(name) {
+            Some(suite) => vec![*suite],
+            None => meant(name, &self.members),
+        };
         if found.is_empty() {
             let what = if is_pattern(name) || name == "all" {
                 "matches no member"
@@ -183,7 +196,10 @@ impl Cast<'_> {
             };
             self.wrong.push((format!("`{name}` {what}"), span));
         }
-        found
+        let passing = found
+            .into_iter()
+            .filter(|suite| !self.left_out.contains(suite));
+        passing.map(str::to_owned).collect()
     }
 
     /// The groups of a fault, every name replaced by the suites that it means.

@@ -9,8 +9,8 @@ use super::names::{plain, share};
 use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
 use crate::config::{Map, Node, Span, nearest};
+use crate::matrix::filter::filter;
 use crate::matrix::model::step::Step;
-use crate::matrix::names::filter;
 
 impl Reader<'_> {
     /// Whether `members` is anything but the name of one suite.

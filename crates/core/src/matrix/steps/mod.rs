@@ -22,7 +22,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::Instance;
-use super::names::{Filter, find_overruled_exclusion, strangers};
+use super::filter::{Filter, find_overruled_exclusion, strangers};
+use super::placement::Placement;
 use super::plugins::Plugins;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span};
 use crate::matrix::model::own_fault::OwnFault;
@@ -31,7 +32,8 @@ use crate::matrix::values::fields::Incomplete;
 use form::Form;
 use group::Recruit;
 
-pub use cast::Cast;
+pub(crate) use cast::Cast;
+pub(in crate::matrix) use cast::FilterUses;
 pub use options::OPTIONS;
 pub(crate) use options::{OPTION_KEYS, STEP_KEY};
 pub use parsed::Parsed;
@@ -91,6 +93,12 @@ impl<'a> Suites<'a> {
         self.by_place.get(&(suite, platform)).copied()
     }
 
+    /// The platforms on which `suite` runs, in the order of the file.
+    pub(in crate::matrix) fn platforms_of(&self, suite: &str) -> impl Iterator<Item = &'a str> {
+        let instances = self.by_suite.get(suite).into_iter().flatten();
+        instances.map(|instance| instance.platform.as_str())
+    }
+
     /// The suites that `name` means, on any platform.
     pub(crate) fn meant(&self, name: &str) -> Vec<&'a str> {
         match self.by_suite.get_key_value(name) {
@@ -120,8 +128,12 @@ pub struct Reader<'a> {
     pub problems: &'a mut Problems,
     /// Whether what is read runs beside other steps, and ends with them.
     pub beside: bool,
-    /// Of the multisuite, the blocks and the step that are being read: where it is done.
+    /// Of the blocks and the step that are being read: where it is done.
     pub filters: Vec<Filter>,
+    /// One for each cluster of the multisuite.
+    pub placements: &'a [Arc<Placement>],
+    /// The keys of its `platforms`.
+    pub platform_keys: &'a [String],
     /// The platforms that there are.
     pub platforms: &'a [&'a str],
     /// The limit of steps that have none of their own.
@@ -156,36 +168,12 @@ impl Reader<'_> {
                 "write `- ACTION SUITE`, such as `- converge web`",
             );
         };
-        let strange = self.strangers(node);
-        let somewhere = self.somewhere();
+        self.strangers(node);
         // What is wrong with the filter is reported by whoever reads the step.
         self.filters.push(Filter::of(node).unwrap_or_default());
-        if somewhere && !strange && !self.somewhere() {
-            self.nowhere(map, node);
-        }
         let read = self.map(map, node);
         self.filters.pop();
         read
-    }
-
-    /// Whether what is being read is done on any platform.
-    fn somewhere(&self) -> bool {
-        let lets = |name: &&&str| self.filters.iter().all(|filter| filter.lets(name));
-        self.platforms.iter().any(|name| lets(&name))
-    }
-
-    /// A step or block that its own `includes` or `excludes` leave out on every platform: a test
-    /// that it holds would never be run, and nobody would see it.
-    fn nowhere(&mut self, map: &Map, node: &Node) {
-        let entry = map.get("includes").or_else(|| map.get("excludes"));
-        let span = entry.map_or(node.span, |entry| entry.key);
-        let problem = Problem::error("this step is done on no platform")
-            .at(self.sources, span, "leaves it out everywhere")
-            .help(
-                "Together with those of the blocks and the multisuite around it, its `includes` and \
-                 `excludes` leave no platform. Change them, or remove the step.",
-            );
-        self.refused.push(problem);
     }
 
     /// A step or block with settings.
@@ -207,14 +195,12 @@ impl Reader<'_> {
     }
 
     /// Reports `includes` and `excludes` that name no platform: what has them would be left out,
-    /// or done where it should not be. Gives whether there were any.
-    pub(crate) fn strangers(&mut self, node: &Node) -> bool {
+    /// or done where it should not be.
+    pub(crate) fn strangers(&mut self, node: &Node) {
         if let Some(advice) = find_overruled_exclusion(node, self.platforms, self.sources) {
             self.problems.push(advice);
         }
-        let strangers = strangers(node, self.platforms);
-        let any = !strangers.is_empty();
-        for (key, text, span) in strangers {
+        for (key, text, span) in strangers(node, self.platforms) {
             let problem = Problem::error(format!("`{text}` in `{key}` names no platform"));
             let problem = problem.at(self.sources, span, "here");
             let problem = if self.platforms.is_empty() {
@@ -224,7 +210,17 @@ impl Reader<'_> {
             };
             self.refused.push(problem);
         }
-        any
+        for condition in Filter::of(node).unwrap_or_default().conditions() {
+            if !self.platform_keys.contains(&condition.key) {
+                let key = &condition.key;
+                let message = format!("`{key}` is not a key of the multisuite's `platforms`");
+                let problem = Problem::error(message)
+                    .at(self.sources, condition.span, "here")
+                    .help("Write names of platforms here, or add `platforms` to the multisuite.");
+                let known = self.platform_keys.iter().map(String::as_str);
+                self.refused.push(problem.suggest(key, known));
+            }
+        }
     }
 
     fn incomplete<T>(&mut self, wrong: &Incomplete, span: Span) -> Option<T> {

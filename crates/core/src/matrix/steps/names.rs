@@ -50,7 +50,7 @@ pub(super) fn share(name: &str) -> Option<(Selector, &str)> {
 }
 
 /// `name` without `role:`.
-pub(super) fn plain(name: &str) -> &str {
+pub(in crate::matrix) fn plain(name: &str) -> &str {
     name.strip_prefix("role:").unwrap_or(name)
 }
 

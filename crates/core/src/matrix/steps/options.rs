@@ -1,6 +1,6 @@
 //! What every step and block may have.
 
-use crate::config::key::{Key, key, key_names, keys};
+use crate::config::key::{Key, PLATFORM_FILTER, key, key_names, keys};
 use crate::matrix::model::options::{FailureReason, Repeat, StepOptions};
 use crate::matrix::values::acceptance::read_accepted_codes;
 use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
@@ -45,10 +45,10 @@ pub(crate) const OPTION_KEYS: &[Key] = keys! {
     reuse: Flag, default "true";
     /// More files and directories on which the step depends, for `--reuse` and `kitchen watch`.
     reads: NAMES;
-    /// Platforms that run it.
-    includes: NAMES, default "all";
-    /// Platforms that do not run it.
-    excludes: NAMES, default "none";
+    /// Platforms that run it, or combinations such as `{client: debian-12}`.
+    includes: PLATFORM_FILTER, default "all";
+    /// Platforms or combinations that do not run it.
+    excludes: PLATFORM_FILTER, default "none";
     /// Codes of the warnings about weak passes that are not reported for this step.
     accept_warnings: NAMES;
     /// `false`: `kitchen test --mutate` never leaves out this step, and does not expect it to fail.

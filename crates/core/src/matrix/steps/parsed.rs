@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use super::super::Instance;
-use super::super::names::Filter;
+use super::super::filter::Filter;
+use super::super::placement::Placement;
 use super::cast::Cast;
 use super::group::Group;
 use super::names::{meant, share};
@@ -86,7 +87,29 @@ impl Parsed {
 
     /// What there is to do in the cluster of `cast`.
     pub fn on(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
-        if !self.filter.lets(cast.platform) {
+        let node = self.resolve(cast);
+        if let Some(span) = self.filter.span {
+            *cast.filter_uses.entry(span).or_default() |= node.is_some();
+        }
+        node
+    }
+
+    /// Whether its filter leaves anything to do in a cluster with this placement.
+    fn applies(&self, placement: &Placement) -> bool {
+        let filter = &self.filter;
+        match &self.body {
+            _ if filter.span.is_none() => true,
+            Body::Step(step, ..) => placement.passes_for(filter, step.suites().map(String::as_str)),
+            Body::Group(group) if !group.candidates.is_empty() => {
+                let mut candidates = group.candidates.iter();
+                candidates.any(|candidate| placement.passes_for(filter, [&*candidate.suite]))
+            }
+            Body::Group(_) | Body::Block { .. } => placement.passes(filter),
+        }
+    }
+
+    fn resolve(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
+        if !self.applies(cast.placement) {
             return None;
         }
         let (options, origin, content) = match &self.body {
@@ -99,7 +122,7 @@ impl Parsed {
                 cast.wrong.extend(problems.map(|message| (message, *span)));
                 return Some(StepNode::Step(Arc::new(step)));
             }
-            Body::Group(group) => return cast.group(group),
+            Body::Group(group) => return cast.group(group, &self.filter),
             Body::Block {
                 options,
                 origin,
@@ -122,7 +145,7 @@ impl Parsed {
         outsiders: &[&Instance],
     ) -> Vec<(String, String, Span)> {
         let mut names = Vec::new();
-        self.suites(Some(&cluster.platform), &mut names);
+        self.suites(Some(&cluster.placement), &mut names);
 
         let mut found = Vec::new();
         for (written, span) in names {
@@ -149,10 +172,10 @@ impl Parsed {
         }
     }
 
-    /// Every suite called by its own name, with the place, in order; on `platform` only where one
-    /// is given.
-    pub fn suites<'a>(&'a self, platform: Option<&str>, into: &mut Vec<(&'a str, Span)>) {
-        self.collect_names(platform, true, into);
+    /// Every suite called by its own name, with the place, in order; with a `placement`, only
+    /// those of its cluster.
+    pub fn suites<'a>(&'a self, placement: Option<&Placement>, into: &mut Vec<(&'a str, Span)>) {
+        self.collect_names(placement, true, into);
     }
 
     /// The names as the file has them, without the suites that patterns and roles add.
@@ -175,11 +198,11 @@ impl Parsed {
 
     fn collect_names<'a>(
         &'a self,
-        platform: Option<&str>,
+        placement: Option<&Placement>,
         with_recruits: bool,
         into: &mut Vec<(&'a str, Span)>,
     ) {
-        if platform.is_some_and(|platform| !self.filter.lets(platform)) {
+        if placement.is_some_and(|placement| !self.applies(placement)) {
             return;
         }
         let content = match &self.body {
@@ -194,6 +217,8 @@ impl Parsed {
                     &[]
                 };
                 let recruits = recruits.iter().filter(|recruit| {
+                    let platform =
+                        placement.and_then(|placement| placement.platform_of(&recruit.suite));
                     platform.is_none_or(|platform| recruit.platforms.contains(platform))
                 });
                 let names = recruits.map(|recruit| &recruit.suite).chain(&group.names);
@@ -211,7 +236,7 @@ impl Parsed {
         for (index, child) in content.children.iter().enumerate() {
             let own = content.suites.get(index).map(String::as_str);
             let mut named = Vec::new();
-            child.collect_names(platform, with_recruits, &mut named);
+            child.collect_names(placement, with_recruits, &mut named);
             into.extend(named.into_iter().filter(|it| Some(it.0) != own));
         }
     }

@@ -1,11 +1,12 @@
 //! A single step.
 
+use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
 
 use banquet_sdk::Section;
 
 use super::super::Instance;
-use super::super::names::filter;
+use super::super::filter::{Filter, filter};
 use super::declare::{Draft, Parser};
 use super::form::{Form, Sides, Syntax};
 use super::names::{is_pattern, plain, share};
@@ -130,7 +131,7 @@ impl Reader<'_> {
             Ok((draft.options, action))
         });
         let settings = fields.rest();
-        let acts_on = self.acted_on(suite.as_deref());
+        let acts_on = self.acted_on(suite.as_deref(), &filter);
         let keyed = Keyed {
             form,
             further,
@@ -359,12 +360,20 @@ impl Reader<'_> {
         service.ready.is_some().then(|| service.ready_keys.clone())
     }
 
-    /// The instances that a step on `suite` acts on.
-    fn acted_on(&self, suite: Option<&str>) -> Vec<&'_ Instance> {
-        let lets = |it: &Instance| self.filters.iter().all(|filter| filter.lets(&it.platform));
-        let of_it = suite.and_then(|suite| self.suites.by_suite.get(suite));
-        let of_it = of_it.into_iter().flatten().copied();
-        of_it.filter(|it| lets(it)).collect()
+    /// The instances that a step on `suite` acts on. `own` is the filter of that step.
+    fn acted_on(&self, suite: Option<&str>, own: &Filter) -> Vec<&'_ Instance> {
+        let Some(suite) = suite else {
+            return Vec::new();
+        };
+        let of_blocks = || self.filters.iter().filter(|filter| filter.span != own.span);
+        let placements = self.placements.iter().filter(|placement| {
+            placement.passes_for(own, [suite]) && of_blocks().all(|filter| placement.passes(filter))
+        });
+        let platforms = placements.filter_map(|placement| placement.platform_of(suite));
+        let platforms: HashSet<&str> = platforms.collect();
+        let instances = self.suites.by_suite.get(suite).into_iter().flatten();
+        let instances = instances.filter(|instance| platforms.contains(instance.platform.as_str()));
+        instances.copied().collect()
     }
 }
 

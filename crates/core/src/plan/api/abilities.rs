@@ -1,13 +1,15 @@
 //! Asks a member's driver, before the run, which faults it can set.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::power_control::Switch;
 use banquet_sdk::{Context, Driver, Error, Feature, InsideFault, LinkFault, Power, Shell};
 
 use crate::matrix::phases::power_word;
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Cluster, Instance, Kind};
 use crate::plan::context::plugin_context;
+use crate::registry::Registry;
 use crate::state::Project;
 
 const USE_MACHINES: &str = "Use a driver that makes machines, such as sandbox or docker.";
@@ -18,6 +20,10 @@ pub(crate) struct Abilities<'a> {
     pub member: &'a Instance,
     /// Whether the run may choose other members instead of this one.
     pub is_candidate: bool,
+    pub(in crate::plan) registry: &'a Registry,
+    pub(in crate::plan) cluster: &'a Cluster,
+    /// The suites on each side of the step.
+    pub(in crate::plan) sides: &'a [Vec<String>],
 }
 
 impl Abilities<'_> {
@@ -39,10 +45,54 @@ impl Abilities<'_> {
             let message = format!("{name} is the workstation itself, which is left alone");
             return Err(Error::unsupported(message).hint(USE_MACHINES));
         }
-        if self.member.shell() == Shell::PowerShell {
+        if self.is_windows() {
             let message = format!("{name} has Windows, and this fault needs Linux");
             return Err(Error::unsupported(message)
                 .hint("Write it as a fault of your own, under `faults`."));
+        }
+        Ok(())
+    }
+
+    pub fn is_windows(&self) -> bool {
+        self.member.shell() == Shell::PowerShell
+    }
+
+    /// Whether the step has sides, and the member is only on the first.
+    pub fn is_sender(&self) -> bool {
+        let has_member = |side: &Vec<String>| side.contains(&self.member.suite);
+        self.sides.len() > 1 && !self.sides[1..].iter().any(has_member)
+    }
+
+    /// Fails unless the other end of each of the member's links can set `faults` in its place.
+    pub fn require_from_peers(&self, faults: &[LinkFault]) -> Result<(), Error> {
+        let suite = &self.member.suite;
+        let is_opposite = |peer: &&Arc<Instance>| {
+            let mut others = self.sides.iter().filter(|side| side.contains(&peer.suite));
+            self.sides.len() < 2 || others.any(|side| !side.contains(suite))
+        };
+        let peers = self.cluster.members.iter().filter(is_opposite);
+        for member in peers.filter(|peer| peer.suite != *suite) {
+            let Ok(driver) = self.registry.driver(&member.driver.name) else {
+                continue;
+            };
+            let peer = Abilities {
+                driver: &*driver,
+                member,
+                ..*self
+            };
+            if peer.is_windows() || !driver.network().takes_peer_rules() {
+                let message = format!(
+                    "{suite} has Windows, whose firewall can only cut links, and {} cannot set this fault in its place",
+                    member.suite
+                );
+                return Err(Error::unsupported(message).hint(
+                    "Use `partition A | B`, or set the fault on a Linux member alone. Only a Linux member of the driver docker, compose or sandbox can act for Windows.",
+                ));
+            }
+            peer.require_peer_rules()?;
+            faults
+                .iter()
+                .try_for_each(|fault| peer.require_link(*fault))?;
         }
         Ok(())
     }
@@ -77,13 +127,6 @@ impl Abilities<'_> {
                 "driver {driver} of {name} is the workstation itself, whose network is left alone"
             );
             return Err(Error::unsupported(message).hint(USE_MACHINES));
-        }
-        if self.member.shell() == Shell::PowerShell && fault != LinkFault::Cut {
-            let message = format!(
-                "{name} has Windows, whose firewall cannot delay packets or lose a part of them"
-            );
-            return Err(Error::unsupported(message)
-                .hint("Set this fault on its Linux peer, or use `partition`."));
         }
         self.require(Feature::Link(fault))
     }

@@ -103,6 +103,9 @@ impl<'a> Requirements<'a> {
                 driver: &*driver,
                 member,
                 is_candidate: !step.choices.is_empty(),
+                registry: self.planner.registry,
+                cluster,
+                sides: &step.groups,
             };
             for mut error in faults.iter().filter_map(|it| it.require(&abilities).err()) {
                 error.message = format!("`{}`: {}", step.text, error.message);

@@ -79,6 +79,7 @@ impl Planner<'_> {
             }
         }
         if command == Command::Test {
+            found.extend(self.unreachable_members(task));
             self.check_ready_requests(task, &mut maker, &mut found);
         }
         self.recovery(task, &mut found);
@@ -345,6 +346,9 @@ impl Planner<'_> {
                 driver: &*driver,
                 member,
                 is_candidate: false,
+                registry: self.registry,
+                cluster,
+                sides: &[],
             };
             if let Err(error) = abilities.require_power(Power::Reboot, &[]) {
                 let message = format!("`recover: reboot` of {}: {}", member.name, error.message);

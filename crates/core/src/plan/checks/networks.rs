@@ -1,9 +1,10 @@
-//! Warns about members of a cluster that cannot reach each other's address. A driver sees the
-//! settings of one member at a time, so it cannot tell.
+//! Finds members of a cluster that cannot reach each other's address. A driver sees the settings of
+//! one member at a time, so it cannot tell.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
 
-use banquet_sdk::Error;
+use banquet_sdk::{Error, NetworkScope};
 
 use crate::matrix::{Instance, Kind};
 use crate::plan::Task;
@@ -12,6 +13,18 @@ use crate::plan::planner::Planner;
 
 /// Stands for the network that the driver creates for the cluster.
 const CLUSTER_NETWORK: &str = "";
+
+/// A member, and the network that its driver gives it.
+struct Attachment<'a> {
+    member: &'a Instance,
+    scope: NetworkScope,
+}
+
+impl Attachment<'_> {
+    fn is_like(&self, other: &Self) -> bool {
+        self.scope == other.scope && self.member.driver.name == other.member.driver.name
+    }
+}
 
 impl Planner<'_> {
     pub(in crate::plan) fn network_warnings(&self, task: &Task) -> Vec<Obstacle> {
@@ -22,24 +35,44 @@ impl Planner<'_> {
             (info.networks)(&member.driver.section)
         });
         warnings.extend(self.workstation_among_machines(&members));
-        warnings.extend(self.hypervisor_among_other_drivers(&members));
         warnings
     }
 
-    fn hypervisor_among_other_drivers(&self, members: &[&Instance]) -> Option<Obstacle> {
-        let machine = members.iter().find(|it| {
-            let driver = self.registry.builtin_driver(&it.driver.name);
-            driver.is_some_and(|driver| driver.hypervisor().is_some())
-        })?;
-        let (suite, driver) = (&machine.suite, &machine.driver.name);
-        let is_apart = |it: &&&Instance| {
-            it.driver.name != *driver && !self.registry.is_simulated(Kind::Driver, &it.driver)
-        };
-        let peer = &members.iter().find(is_apart)?.suite;
-        let message =
-            format!("{peer} cannot reach {suite}, which is on a network of driver {driver}");
-        let warning = Error::config("/name", message).hint("Give both the same driver.");
-        Some(Obstacle::of(Kind::Driver, &machine.driver, warning))
+    /// The first two members whose drivers put them on networks without a way between them.
+    pub(in crate::plan) fn unreachable_members(&self, task: &Task) -> Option<Obstacle> {
+        let cluster = task.cluster.as_ref()?;
+        let mut sections = HashSet::new();
+        let mut earlier: Vec<Attachment<'_>> = Vec::new();
+        for member in &cluster.members {
+            if !sections.insert((&member.driver.name, Arc::as_ptr(&member.driver.section))) {
+                continue;
+            }
+            let Some(own) = self
+                .attachment(member)
+                .filter(|own| !earlier.iter().any(|other| other.is_like(own)))
+            else {
+                continue;
+            };
+            for other in &earlier {
+                if let Some(reason) = find_gap(other, &own).or_else(|| find_gap(&own, other)) {
+                    return Some(refuse_members(other.member, member, &reason));
+                }
+            }
+            earlier.push(own);
+        }
+        None
+    }
+
+    /// `None` for a member that needs no route: the workstation gets forwarded ports, and a module may have no machine.
+    fn attachment<'m>(&self, member: &'m Instance) -> Option<Attachment<'m>> {
+        let driver = self.registry.driver(&member.driver.name).ok()?;
+        let needs_route = !member.is_workstation(&*driver)
+            && driver.modules().is_none()
+            && !self.registry.is_simulated(Kind::Driver, &member.driver);
+        needs_route.then(|| Attachment {
+            member,
+            scope: driver.network_scope(&member.driver.section),
+        })
     }
 
     fn workstation_among_machines(&self, members: &[&Instance]) -> Option<Obstacle> {
@@ -65,6 +98,45 @@ impl Planner<'_> {
         let warning = Error::config("/name", message).hint(hint);
         Some(Obstacle::of(Kind::Driver, &local.driver, warning))
     }
+}
+
+/// Why the network of `own` keeps it from `peer`.
+fn find_gap(own: &Attachment<'_>, peer: &Attachment<'_>) -> Option<String> {
+    let (suite, driver) = (&own.member.suite, &own.member.driver.name);
+    let (peer_suite, peer_driver) = (&peer.member.suite, &peer.member.driver.name);
+    match (&own.scope, &peer.scope) {
+        (NetworkScope::Closed, _) if driver != peer_driver => Some(format!(
+            "driver {driver} puts {suite} on a network that has only its own machines, and {peer_suite} has driver {peer_driver}"
+        )),
+        (NetworkScope::Engine(network), NetworkScope::Engine(other)) if network != other => Some(
+            format!("{suite} is on {network}, and {peer_suite} is on {other}"),
+        ),
+        (NetworkScope::Engine(network), NetworkScope::Cloud) => Some(format!(
+            "{suite} is on {network}, to which the machines of driver {peer_driver} have no route"
+        )),
+        _ => None,
+    }
+}
+
+fn refuse_members(first: &Instance, second: &Instance, reason: &str) -> Obstacle {
+    let describe = |member: &Instance| format!("{} on {}", member.suite, member.platform);
+    let message = format!(
+        "{} and {} cannot reach each other: {reason}",
+        describe(first),
+        describe(second)
+    );
+    let mut hints = vec![
+        "Give both the same driver, or put them on a network that they share. Containers join one with the key `network`.".to_owned(),
+    ];
+    if first.platform != second.platform {
+        hints.push("`excludes` of the multisuite can leave this combination out.".into());
+    }
+    let at = second
+        .driver
+        .section
+        .origin("/name")
+        .or(second.origin.as_ref());
+    Obstacle::new(message, hints).in_files_at(at.cloned())
 }
 
 /// One warning for each network that has the address of a member, and that another member is not on.

@@ -194,6 +194,7 @@ fn cluster(name: &str) -> Cluster {
         name: name.into(),
         multisuite: name.into(),
         platform: String::new(),
+        placement: Arc::default(),
         members: Vec::new(),
         steps: Vec::new(),
         settings: Arc::default(),

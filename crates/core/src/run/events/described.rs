@@ -18,9 +18,9 @@ pub(crate) fn platform(subject: &Subject) -> &str {
 /// Work on the subject of `task` begins, by the command `command`.
 pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
     let members = || task.subject.members().iter();
-    let (cluster, suite) = match &task.subject {
-        Subject::Cluster(cluster) => (true, &cluster.multisuite),
-        Subject::Instance(instance) => (false, &instance.suite),
+    let (cluster, suite, combination) = match &task.subject {
+        Subject::Cluster(cluster) => (true, &cluster.multisuite, cluster.placement.choices.clone()),
+        Subject::Instance(instance) => (false, &instance.suite, Vec::new()),
     };
     EventKind::SubjectStarted {
         subject: task.subject.name().into(),
@@ -30,6 +30,7 @@ pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
         cluster,
         suite: suite.clone(),
         platform: platform(&task.subject).into(),
+        combination,
         steps: task.whole_cluster().map(planned).unwrap_or_default(),
         items: task.items.iter().map(item).collect(),
     }

@@ -57,6 +57,7 @@ pub(super) fn known_hosts<'a>(job: &'a Job<'_>, faults: &[LedgerEntry]) -> Vec<H
             },
             addresses,
             is_workstation: job.is_workstation(&member.instance),
+            is_windows: member.instance.shell() == banquet_sdk::Shell::PowerShell,
         }
     };
     job.members.living().map(host).collect()

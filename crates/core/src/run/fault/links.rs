@@ -5,7 +5,7 @@ use std::slice;
 use std::sync::atomic::Ordering;
 
 use banquet_network::links;
-use banquet_sdk::RelayPlace;
+use banquet_sdk::{RelayPlace, Shell};
 use banquet_system::tasks::join_all;
 use tokio::time::Instant;
 
@@ -256,14 +256,20 @@ pub(super) fn is_cut_off(job: &Job<'_>, member: &Member) -> bool {
 }
 
 /// A member that `fault` does not name may have to hold the packets of one that it does. A fault
-/// with sides can move another one from netem to the receivers.
+/// with sides can move another one from netem to the receivers. The peers of Windows act in its place.
 fn has_rules_on(job: &Job<'_>, fault: &LedgerEntry, member: &Member) -> bool {
     let takes_peer_rules = || {
         job.driver_of(member)
             .is_ok_and(|it| it.network().takes_peer_rules())
     };
+    let names_windows = || {
+        let mut instances = job.members.iter().map(|member| &member.instance);
+        instances
+            .any(|instance| instance.shell() == Shell::PowerShell && fault.concerns(&instance.name))
+    };
     fault.link_effect().is_some_and(|effect| {
         fault.concerns(&member.instance.name)
+            || (effect.peers == PeerSet::All && takes_peer_rules() && names_windows())
             || (effect.disturbs()
                 && takes_peer_rules()
                 && (disturbs_all_peers(fault)

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use crate::event::{EventKind, Failure, FailureKind, Outcome, Place, Planned};
-use crate::matrix::{Form, WeakPass};
+use crate::matrix::{Form, PlatformChoice, WeakPass};
 use banquet_sdk::TestCase;
 use jiff::Timestamp;
 
@@ -21,6 +21,7 @@ pub struct Subject {
     /// Name of its multisuite, or of its suite.
     pub suite: String,
     pub platform: String,
+    pub combination: Vec<PlatformChoice>,
     /// Names of its members.
     pub members: Vec<String>,
     /// The suite of each member, in the same order.

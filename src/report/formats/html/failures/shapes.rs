@@ -14,6 +14,7 @@ impl<'a> Names<'a> {
             own.into_iter()
                 .chain(&subject.members)
                 .chain(&subject.suites)
+                .chain(subject.combination.iter().map(|choice| &choice.platform))
         });
         Self(names.map(String::as_str).collect())
     }

@@ -269,6 +269,7 @@ mod tests {
             },
             presence: Presence::Running,
             is_workstation: false,
+            is_windows: false,
         }
     }
 
@@ -432,6 +433,35 @@ mod tests {
             let is_held = matches!(&b.peer_rules[..], [rule] if matches!(rule.effect, Effect::Disturb { delay, .. } if delay.by.as_micros() == 9));
             assert_eq!(is_held, !has_netem);
             assert_eq!(c.gaps.is_empty(), has_netem);
+        }
+    }
+
+    #[test]
+    fn linux_sets_faults_for_its_windows_peer() {
+        let windows = Host {
+            is_windows: true,
+            ..host("a", "10.0.0.1")
+        };
+        let network = Network::new(vec![windows, linked("b", "10.0.0.2", &[2])]);
+        let (alone, a_first, b_first): (&[&[&str]], &[&[&str]], &[&[&str]]) =
+            (&[&["a"]], &[&["a"], &["b"]], &[&["b"], &["a"]]);
+        for (step, groups, are_outgoing) in [
+            ("partition a > b", a_first, &[false][..]),
+            ("partition b > a", b_first, &[true]),
+            ("partition a | b, port: 80", a_first, &[false, true]),
+            ("drop a, percent: 5", alone, &[false, true]),
+            ("limit a | b, rate: 1KB", a_first, &[false, true]),
+            ("reset b > a", b_first, &[true]),
+            ("delay a, by: 1s", alone, &[false]),
+            ("delay a > b, by: 1s", a_first, &[false]),
+        ] {
+            let faults = [broken(step, groups)];
+            let [a, b] = ["a", "b"].map(|name| network.rules_of(name, &faults));
+            assert!(a.links.is_empty() && a.peer_rules.is_empty(), "{step}");
+            assert!(a.gaps.is_empty() && b.gaps.is_empty(), "{step}");
+            let directions = b.peer_rules.iter().map(|rule| rule.is_outgoing);
+            assert_eq!(directions.collect::<Vec<_>>(), are_outgoing, "{step}");
+            assert_eq!(b.peer_rules[0].addresses, addresses("10.0.0.1"), "{step}");
         }
     }
 

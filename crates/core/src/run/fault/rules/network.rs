@@ -27,6 +27,8 @@ pub(in crate::run::fault) struct Host<'a> {
     pub addresses: Addresses,
     pub presence: Presence,
     pub is_workstation: bool,
+    /// Its firewall only cuts whole links. Its peers have the rules of all other faults.
+    pub is_windows: bool,
 }
 
 impl Host<'_> {

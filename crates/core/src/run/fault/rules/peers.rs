@@ -23,6 +23,9 @@ impl Network<'_> {
         all: &Effects<'_>,
     ) -> bool {
         let host = &self.hosts[own];
+        if host.is_windows {
+            return !effect.cuts_link();
+        }
         let Some(interfaces) = &host.addresses.interfaces else {
             return effect.needs_peer_rules();
         };
@@ -134,10 +137,20 @@ impl Network<'_> {
 
     fn filter_packets(&self, own: usize, peer: usize, effects: &Effects<'_>) -> Vec<PeerRule> {
         let mut rules = Vec::new();
+        if self.hosts[own].is_windows {
+            return rules;
+        }
         for entry @ (effect, fault) in effects {
-            let Some(action) = effect.filter_action().filter(|_| {
+            let acts_for_peer = self.hosts[peer].is_windows
+                && fault.concerns(self.hosts[peer].name)
+                && !effect.cuts_link();
+            let acts_for_itself = || {
                 fault.concerns(self.hosts[own].name) && self.uses_peer_rules(own, effect, effects)
-            }) else {
+            };
+            let Some(action) = effect
+                .filter_action()
+                .filter(|_| acts_for_peer || acts_for_itself())
+            else {
                 continue;
             };
             let mut rule = self.rule_for_link(own, peer, action, &effect.ports);
@@ -150,7 +163,9 @@ impl Network<'_> {
                 // The peer has no rule that would catch the packets to its other addresses.
                 rule.addresses = self.own_addresses(own, peer);
                 rules.push(rule);
-            } else if (effect.acts_at_both_ends() || self.hosts[peer].addresses.is_starting)
+            } else if (acts_for_peer
+                || effect.acts_at_both_ends()
+                || self.hosts[peer].addresses.is_starting)
                 && self.hits(entry, own, peer)
             {
                 // This also holds while the peer starts without its rules.

@@ -80,10 +80,10 @@ impl DescribeFault for Narrowed {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        if self.link_effect().is_some_and(|it| it.needs_peer_rules()) {
-            abilities.require_peer_rules()?;
+        match self.link_effect() {
+            Some(effect) => super::shared::require_effect(&effect, abilities),
+            None => self.base.require(abilities),
         }
-        self.base.require(abilities)
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {

@@ -26,9 +26,7 @@ impl<T: NetworkFault> DescribeFault for T {
     }
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
-        list_needs(&self.effect())
-            .iter()
-            .try_for_each(|it| abilities.require_link(*it))
+        require_effect(&self.effect(), abilities)
     }
 
     fn keys(&self) -> Vec<(&'static str, String)> {
@@ -57,6 +55,35 @@ impl<T: NetworkFault + StoredKind + Serialize> Fault for T {
     fn link_effect(&self) -> Option<LinkEffect> {
         Some(self.effect())
     }
+}
+
+/// Fails if the member cannot have `effect`. The firewall of Windows only cuts whole links, so its peers set the rest.
+pub(super) fn require_effect(effect: &LinkEffect, abilities: &Abilities<'_>) -> Result<(), Error> {
+    let needs = list_needs(effect);
+    if !abilities.is_windows() || effect.cuts_link() {
+        if effect.needs_peer_rules() {
+            abilities.require_peer_rules()?;
+        }
+        return needs
+            .iter()
+            .try_for_each(|need| abilities.require_link(*need));
+    }
+    let suite = &abilities.member.suite;
+    let only_sends = match effect.peers {
+        PeerSet::NameServers => return abilities.require_linux_machine(),
+        PeerSet::All => true,
+        PeerSet::FirstGroup => abilities.is_sender(),
+        PeerSet::OtherGroups => false,
+    };
+    if effect.disturbs() && !only_sends {
+        let message = format!(
+            "{suite} has Windows, which cannot hold or change the packets that it receives"
+        );
+        return Err(Error::unsupported(message).hint(format!(
+            "Use the other direction, from Windows to Linux: `{suite} > PEER`."
+        )));
+    }
+    abilities.require_from_peers(needs)
 }
 
 /// The abilities that the driver must have.

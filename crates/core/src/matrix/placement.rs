@@ -1,0 +1,114 @@
+//! The platform of each suite in one cluster. `multisuites::platforms` makes placements, and the
+//! steps and members of the cluster follow from one.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use super::filter::Filter;
+use super::model::platform_choice::PlatformChoice;
+use crate::matrix::steps::names::plain;
+
+#[derive(Debug, Default)]
+pub(crate) struct Placement {
+    /// The platform, or the name of the combination (`server-centos-7-client-debian-12`).
+    pub name: String,
+    /// In the order of the multisuite's `platforms`. Empty if it has none.
+    pub choices: Vec<PlatformChoice>,
+    sources: Arc<HashMap<String, PlatformSource>>,
+}
+
+/// Where a suite gets its platform from, in all clusters of a multisuite with `platforms`.
+#[derive(Debug)]
+pub(super) enum PlatformSource {
+    /// The index of a key.
+    Key(usize),
+    Fixed(String),
+}
+
+impl Placement {
+    /// All suites are on `platform`.
+    pub(super) fn single(platform: &str) -> Self {
+        Self {
+            name: platform.to_owned(),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn combined(
+        choices: Vec<PlatformChoice>,
+        sources: Arc<HashMap<String, PlatformSource>>,
+    ) -> Self {
+        let mut parts = Vec::new();
+        for choice in &choices {
+            let key = choice.key.replace(['*', '?'], "");
+            parts.extend([key.trim_matches('-').to_owned(), choice.platform.clone()]);
+        }
+        parts.retain(|part| !part.is_empty());
+        Self {
+            name: parts.join("-"),
+            choices,
+            sources,
+        }
+    }
+
+    pub(super) fn keys(&self) -> Vec<String> {
+        self.choices
+            .iter()
+            .map(|choice| choice.key.clone())
+            .collect()
+    }
+
+    /// The platform of all suites, unless this is a combination.
+    pub fn single_platform(&self) -> Option<&str> {
+        self.choices.is_empty().then_some(&self.name)
+    }
+
+    /// The platform of a suite or of a key. `None` for other names in a combination.
+    pub(super) fn platform_of(&self, name: &str) -> Option<&str> {
+        match self.sources.get(name) {
+            Some(PlatformSource::Key(index)) => Some(&self.choices[*index].platform),
+            Some(PlatformSource::Fixed(platform)) => Some(platform),
+            None => {
+                let key = plain(name);
+                let choice = self.choices.iter().find(|choice| choice.key == key);
+                let platform = choice.map(|choice| choice.platform.as_str());
+                platform.or(self.single_platform())
+            }
+        }
+    }
+
+    /// The index of the key that chooses the platform of `suite`.
+    pub(super) fn key_of(&self, suite: &str) -> Option<usize> {
+        match self.sources.get(suite)? {
+            PlatformSource::Key(index) => Some(*index),
+            PlatformSource::Fixed(_) => None,
+        }
+    }
+
+    /// Whether `filter` accepts the cluster as a whole.
+    pub(super) fn passes(&self, filter: &Filter) -> bool {
+        self.passes_for(filter, [])
+    }
+
+    /// Whether `filter` accepts a step on the members that `names` mean. If there are none, or a
+    /// name has no single platform, the platforms of the combination decide.
+    pub(super) fn passes_for<'a>(
+        &self,
+        filter: &Filter,
+        names: impl IntoIterator<Item = &'a str>,
+    ) -> bool {
+        if let Some(platform) = self.single_platform() {
+            return filter.lets(platform);
+        }
+        let named = names.into_iter().map(|name| self.platform_of(name));
+        let platforms = match named.collect::<Option<Vec<&str>>>() {
+            Some(platforms) if !platforms.is_empty() => platforms,
+            _ => self
+                .choices
+                .iter()
+                .map(|choice| &*choice.platform)
+                .collect(),
+        };
+        filter.accepts(&platforms, &self.choices)
+    }
+}
