@@ -37,8 +37,7 @@ impl Report {
         let columns = self.options.columns.unwrap_or(summary::COLUMNS);
         let table = summary::table(self.shown_progress(), quiet, columns.saturating_sub(MARGIN));
         let plain = table.is_empty() && verdict.warning_count() == 0;
-        let grids = grid::lines(&verdict, columns.saturating_sub(MARGIN));
-        let summary = [table, grids, ending::warnings(&verdict)].concat();
+        let summary = [table, ending::warnings(&verdict)].concat();
         if !plain && self.folded.is_some() {
             self.log_paragraph(event, "Summary", &summary);
             self.show_short_summary(&verdict, columns.saturating_sub(MARGIN));
@@ -50,6 +49,9 @@ impl Report {
             // Many annotations would push the failures off the last screen.
             self.report_to_server();
             self.print_failures(&verdict);
+        }
+        for (title, rows) in grid::draw_all(&verdict, columns.saturating_sub(MARGIN)) {
+            self.say(event, &title, &rows);
         }
         if !plain {
             let mut words =
@@ -82,7 +84,6 @@ impl Report {
                 Grid::all(verdict).iter().flat_map(Grid::subjects).collect();
             words = summary::subjects(&self.progress, &in_grids, columns);
         }
-        words.extend(grid::lines(verdict, columns));
         words.extend(ending::warnings(verdict));
         if !words.is_empty() {
             for line in paragraph("Summary", &words) {

@@ -233,10 +233,12 @@ impl Settings {
                 Some(format!("{head}-{}", name.chars().last().unwrap_or('0')))
             }
             Value::String(name) if !name.is_empty() => Some(name.clone()),
-            Value::Null if !windows => Some(format!(
-                "{}.vagrantup.com",
-                to_one_name(&cx.identity.instance)
-            )),
+            Value::Null if !windows => {
+                // With the domain, it must fit into the 64 bytes that Linux allows.
+                let name = to_one_name(&cx.identity.instance);
+                let name = name[..name.floor_char_boundary(50)].trim_end_matches('-');
+                Some(format!("{name}.vagrantup.com"))
+            }
             _ => None,
         }
     }
@@ -378,6 +380,13 @@ mod tests {
         assert_eq!(unix(json!({"vm_hostname": false})), None);
         assert_eq!(unix(json!({"vm_hostname": null})), None);
         assert_eq!(name(json!({}), "windows"), None);
+        let mut cx = cx(section(json!({})));
+        cx.identity.instance = "client-in-acceptance-server-ubuntu-2204-client-debian-12".into();
+        let cut = Settings::of(&cx).unwrap().host_name(&cx).unwrap();
+        assert_eq!(
+            cut,
+            "client-in-acceptance-server-ubuntu-2204-client-deb.vagrantup.com"
+        );
         let long = json!({"vm_hostname": "a-long-name-of-7"});
         assert_eq!(name(long, "windows").unwrap(), "a-long-name--7");
     }

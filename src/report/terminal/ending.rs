@@ -46,11 +46,14 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str, is_gate: boo
     } else {
         More::Record { program }
     };
+    let grids = grid::draw_all(verdict, COLUMNS).into_iter();
     for lines in [
-        grid::lines(verdict, COLUMNS),
         warnings(verdict),
         collected_files(verdict),
         texts(failures::describe(progress, more)),
+        grids
+            .flat_map(|(title, rows)| [vec![title], rows].concat())
+            .collect(),
         last_words(verdict, program, is_gate),
     ] {
         if !lines.is_empty() {

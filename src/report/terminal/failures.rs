@@ -44,7 +44,7 @@ pub enum More<'a> {
 struct Account<'a> {
     subject: &'a Subject,
     failed: &'a Failed,
-    /// The instance and the suite of its member.
+    /// The instance and the suite of its member, and the platforms of its combination.
     names: Vec<&'a str>,
     /// The reason of its first failed test, unless the message has that.
     test: Vec<String>,
@@ -54,9 +54,8 @@ struct Account<'a> {
 /// What failed: message, hints, last output, where there is more. Members that have failed in the same way share that.
 pub fn describe(progress: &Progress, more: More<'_>) -> Vec<Line> {
     let subjects = progress.subjects.iter();
-    let groups: Vec<Vec<Account<'_>>> = subjects
-        .flat_map(|subject| group_failures(progress, subject))
-        .collect();
+    let accounts = subjects.flat_map(|subject| list_accounts(progress, subject));
+    let groups = group_by(accounts, |account| (account.family(), account.shape()));
     let mut lines = Vec::new();
     let mut add = |account: &Account<'_>, texts: Vec<String>| {
         let place = &account.failed.place;
@@ -83,15 +82,21 @@ pub fn describe(progress: &Progress, more: More<'_>) -> Vec<Line> {
     lines
 }
 
-fn group_failures<'a>(progress: &'a Progress, subject: &'a Subject) -> Vec<Vec<Account<'a>>> {
+fn list_accounts<'a>(progress: &'a Progress, subject: &'a Subject) -> Vec<Account<'a>> {
     let suites: HashMap<&String, &String> = subject.members.iter().zip(&subject.suites).collect();
     let accounts = subject.failures.iter().map(|failed| {
         let instance = failed.place.instance.as_ref();
         let suite = instance.and_then(|instance| suites.get(instance).copied());
-        let names = instance.into_iter().chain(suite).map(String::as_str);
-        Account::new(progress, subject, failed, names.collect())
+        let platforms = subject.combination.iter().map(|choice| &choice.platform);
+        let names = instance.into_iter().chain(suite).chain(platforms);
+        Account::new(
+            progress,
+            subject,
+            failed,
+            names.map(String::as_str).collect(),
+        )
     });
-    group_by(accounts, Account::shape)
+    accounts.collect()
 }
 
 fn describe_group(progress: &Progress, group: &[Account<'_>], more: More<'_>) -> Vec<String> {
@@ -187,6 +192,15 @@ impl<'a> Account<'a> {
         hints.flat_map(|hint| hint.lines())
     }
 
+    /// Failures are grouped within a cluster, and across the combinations of a multisuite.
+    fn family(&self) -> (&'a str, bool) {
+        if self.subject.combination.is_empty() {
+            (&self.subject.name, false)
+        } else {
+            (&self.subject.suite, true)
+        }
+    }
+
     /// It is the same for members that have failed in the same way.
     fn shape(&self) -> Vec<String> {
         let texts = [&self.failed.what, &self.failed.failure.message].into_iter();
@@ -213,6 +227,7 @@ impl<'a> Account<'a> {
     fn describe_place(&self) -> String {
         match &self.failed.place.instance {
             Some(instance) => format!("on <{instance}>"),
+            None if !self.subject.combination.is_empty() => format!("in {}", self.subject.name),
             None => format!("in step {}", path(&self.failed.place.step)),
         }
     }

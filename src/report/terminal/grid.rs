@@ -8,18 +8,18 @@ use crate::report::platforms::Grid;
 
 const GAP: &str = "  ";
 
-/// The grids of the run. One that is wider than `columns` becomes a list.
-pub fn lines(verdict: &Verdict, columns: usize) -> Vec<String> {
-    let mut lines = Vec::new();
+/// The title and the lines of each grid. One that is wider than `columns` becomes a list.
+pub fn draw_all(verdict: &Verdict, columns: usize) -> Vec<(String, Vec<String>)> {
+    let mut drawn = Vec::new();
     for grid in Grid::all(verdict) {
-        lines.push(format!("{} by platform:", safe(grid.multisuite, false)));
+        let title = format!("Results of {}", safe(grid.multisuite, false));
         let mut table = draw(&grid);
         if table.iter().any(|line| measure_text_width(line) > columns) {
             table = draw(&grid.into_list());
         }
-        lines.extend(table);
+        drawn.push((title, table));
     }
-    lines
+    drawn
 }
 
 fn draw(grid: &Grid<'_>) -> Vec<String> {
@@ -52,7 +52,7 @@ fn draw(grid: &Grid<'_>) -> Vec<String> {
         let cells: Vec<_> = cells
             .map(|(cell, width)| pad_str(cell, *width, Alignment::Left, None))
             .collect();
-        format!("{GAP}{}", cells.join(GAP).trim_end())
+        cells.join(GAP).trim_end().to_owned()
     };
     table.iter().map(join).collect()
 }

@@ -26,14 +26,16 @@ fn grid_is_in_the_summary_and_in_reports() {
     let project = project(&keys, "*client-fedora");
     let sentence = "Both failures have client on fedora.";
     let lines = [
-        "acceptance by platform:",
+        "Results of acceptance",
         r"server \ client  alma    debian  fedora",
         "alma             passed  -       FAILED",
         "debian           passed  passed  FAILED",
         sentence,
     ];
     let ran = project.kitchen("test --concurrency 3 --destroy=always");
-    ran.exits(10).prints_in_order(&lines);
+    ran.exits(10)
+        .prints_in_order(&lines)
+        .complains("on <server-in-acceptance-server-debian-client-fedora>");
     project.kitchen("report").prints_in_order(&lines);
     project.kitchen("report -f html").prints_in_order(&[
         sentence,
@@ -146,7 +148,7 @@ suites: [{{name: server}}, {{name: client}}]
 multisuites: [{{name: m, platforms: {{server: a, client: all}}, steps: [{{step: exec all, command: id}}]}}]"
         );
         let project = Project::new().file("kitchen.yml", &text);
-        let ran = project.kitchen("validate --color=never");
+        let ran = project.kitchen("validate");
         let words = ran.transcript().replace('│', "");
         let words = words.split_whitespace().collect::<Vec<_>>().join(" ");
         if reason.is_empty() {

@@ -130,7 +130,7 @@ fn network_faults_act_between_windows_and_linux() {
         &windows,
         "  - {step: delay server > client, by: 1s}",
     )
-    .kitchen("validate")
+    .kitchen("test")
     .exits(3)
-    .prints("client has Windows");
+    .complains("client has Windows");
 }

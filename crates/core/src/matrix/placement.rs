@@ -14,10 +14,18 @@ pub(crate) struct Placement {
     pub name: String,
     /// In the order of the multisuite's `platforms`. Empty if it has none.
     pub choices: Vec<PlatformChoice>,
-    sources: Arc<HashMap<String, PlatformSource>>,
+    layout: Arc<Layout>,
 }
 
-/// Where a suite gets its platform from, in all clusters of a multisuite with `platforms`.
+/// What all combinations of a multisuite share.
+#[derive(Debug, Default)]
+pub(super) struct Layout {
+    pub sources: HashMap<String, PlatformSource>,
+    /// The suites of each key.
+    pub suites_by_key: Vec<Vec<String>>,
+}
+
+/// Where a suite gets its platform from.
 #[derive(Debug)]
 pub(super) enum PlatformSource {
     /// The index of a key.
@@ -34,10 +42,7 @@ impl Placement {
         }
     }
 
-    pub(super) fn combined(
-        choices: Vec<PlatformChoice>,
-        sources: Arc<HashMap<String, PlatformSource>>,
-    ) -> Self {
+    pub(super) fn combined(choices: Vec<PlatformChoice>, layout: Arc<Layout>) -> Self {
         let mut parts = Vec::new();
         for choice in &choices {
             let key = choice.key.replace(['*', '?'], "");
@@ -47,7 +52,7 @@ impl Placement {
         Self {
             name: parts.join("-"),
             choices,
-            sources,
+            layout,
         }
     }
 
@@ -65,7 +70,7 @@ impl Placement {
 
     /// The platform of a suite or of a key. `None` for other names in a combination.
     pub(super) fn platform_of(&self, name: &str) -> Option<&str> {
-        match self.sources.get(name) {
+        match self.layout.sources.get(name) {
             Some(PlatformSource::Key(index)) => Some(&self.choices[*index].platform),
             Some(PlatformSource::Fixed(platform)) => Some(platform),
             None => {
@@ -77,12 +82,8 @@ impl Placement {
         }
     }
 
-    /// The index of the key that chooses the platform of `suite`.
-    pub(super) fn key_of(&self, suite: &str) -> Option<usize> {
-        match self.sources.get(suite)? {
-            PlatformSource::Key(index) => Some(*index),
-            PlatformSource::Fixed(_) => None,
-        }
+    pub(super) fn suites_by_key(&self) -> &[Vec<String>] {
+        &self.layout.suites_by_key
     }
 
     /// Whether `filter` accepts the cluster as a whole.

@@ -10,8 +10,7 @@ use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;
 use super::membership::SuiteNames;
 use super::multisuite::Multisuite;
-use super::platforms;
-use crate::config::{Node, Problem, Problems, Sources, Span, section};
+use crate::config::{Problem, Problems, Sources, Span, section};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
 use crate::matrix::model::step::StepNode;
@@ -167,7 +166,6 @@ impl Builder<'_> {
                 clusters.extend(self.cluster(multisuite, placement, parent).map(Arc::new));
             }
         }
-        self.check_keys(multisuite, &clusters);
         clusters
     }
 
@@ -193,12 +191,12 @@ impl Builder<'_> {
             }
         }
         members.extend(self.common.get(platform).into_iter().flatten());
-        let own_steps = self.steps(multisuite, placement, &members)?;
+        for (suite, span) in &absent {
+            self.absent(suite, placement, multisuite, *span);
+        }
+        let own_steps = self.steps(multisuite, placement, &members, absent.is_empty())?;
         let mut steps = parent.map_or(Vec::new(), |it| inherited_steps(it).to_vec());
         steps.extend(own_steps);
-        for (suite, span) in absent {
-            self.absent(suite, placement, multisuite, span);
-        }
         let members = members
             .iter()
             .map(|at| self.member(*at, multisuite, placement));
@@ -280,6 +278,7 @@ impl Builder<'_> {
         multisuite: &Multisuite<'_>,
         placement: &Arc<Placement>,
         members: &IndexSet<usize>,
+        has_all_members: bool,
     ) -> Option<Vec<StepNode>> {
         let instances = self.originals;
         let mut cast = Cast::new(
@@ -296,6 +295,10 @@ impl Builder<'_> {
             for (span, is_used) in &cast.filter_uses {
                 *self.filter_uses.entry(*span).or_default() |= is_used;
             }
+        }
+        // An absent member has its own error, which says why.
+        if !has_all_members {
+            cast.wrong.clear();
         }
         self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)
@@ -373,29 +376,5 @@ impl Builder<'_> {
             "platforms: {{{}}}",
             keys.collect::<Vec<_>>().join(", ")
         ))
-    }
-
-    /// Reports the keys of `platforms` that would only multiply equal clusters.
-    fn check_keys(&mut self, multisuite: &Multisuite<'_>, clusters: &[Arc<Cluster>]) {
-        let Some(keys) = multisuite.node.get(platforms::KEY).and_then(Node::as_map) else {
-            return;
-        };
-        let mut used = HashSet::new();
-        for cluster in clusters {
-            let members = cluster.members.iter();
-            used.extend(members.filter_map(|member| cluster.placement.key_of(&member.suite)));
-        }
-        for (index, (key, entry)) in keys.iter().enumerate() {
-            if !clusters.is_empty() && !used.contains(&index) {
-                let name = multisuite.name;
-                self.problems.push(
-                    Problem::error(format!(
-                        "`{key}` in `platforms` is not a member of `{name}`"
-                    ))
-                    .at(self.sources, entry.key, "here")
-                    .help("Name it in a step or in `suites` of the multisuite, or remove it here."),
-                );
-            }
-        }
     }
 }

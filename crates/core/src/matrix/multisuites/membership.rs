@@ -90,11 +90,21 @@ impl<'a> SuiteNames<'a> {
         let mut members: Vec<_> = listed.map(|suite| (suite, None)).collect();
         let named = self.in_steps(multisuite, Some(placement)).into_iter();
         members.extend(named.map(|(suite, span)| (suite, Some(span))));
-        if placement.single_platform().is_none() {
-            // The name of the cluster promises these, even if filters leave out all their steps.
-            let anywhere = self.in_steps(multisuite, None).into_iter();
-            let chosen = anywhere.filter(|(suite, _)| placement.key_of(suite).is_some());
-            members.extend(chosen.map(|(suite, _)| (suite, None)));
+        if placement.single_platform().is_some() || multisuite.parent.is_some() {
+            return members;
+        }
+        // The name of the cluster promises a member for each key, even if no step is left for it.
+        let mut mentioned = self.named_members(multisuite);
+        mentioned.extend(members.iter().map(|(suite, _)| *suite));
+        for suites in placement.suites_by_key() {
+            let mut suites: Vec<&str> = suites
+                .iter()
+                .filter_map(|suite| self.known.get(suite.as_str()).copied())
+                .collect();
+            if suites.iter().any(|suite| mentioned.contains(suite)) {
+                suites.retain(|suite| mentioned.contains(suite));
+            }
+            members.extend(suites.into_iter().map(|suite| (suite, None)));
         }
         members
     }

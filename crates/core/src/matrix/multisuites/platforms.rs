@@ -11,7 +11,7 @@ use crate::config::file_keys::MULTISUITE;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Span};
 use crate::matrix::filter::{Condition, Filter, read_pattern};
 use crate::matrix::model::platform_choice::PlatformChoice;
-use crate::matrix::placement::{Placement, PlatformSource};
+use crate::matrix::placement::{Layout, Placement, PlatformSource};
 use crate::matrix::steps::Suites;
 use crate::matrix::steps::names::plain;
 use crate::matrix::values::fields::Fields;
@@ -108,39 +108,40 @@ impl<'a> Placer<'a> {
         filter: &Filter,
         wants_pairs: bool,
     ) -> Result<Placements, Problem> {
-        let mut suite_sources = HashMap::new();
+        let mut layout = Layout::default();
         let mut axes = Vec::new();
         for (index, (key, value)) in self.read_keys(entry)?.iter().enumerate() {
-            let suites = self.claim_suites(key, value.key, &suite_sources)?;
+            let suites = self.claim_suites(key, value.key, &layout.sources)?;
             let mut platforms = self.read_platforms(key, value, &suites)?;
             platforms.retain(|platform| !filter.rules_out(platform));
             let key = plain(key);
             axes.push(Axis { key, platforms });
-            for suite in suites {
-                suite_sources.insert(suite.to_owned(), PlatformSource::Key(index));
+            let suites: Vec<String> = suites.into_iter().map(str::to_owned).collect();
+            for suite in &suites {
+                layout
+                    .sources
+                    .insert(suite.clone(), PlatformSource::Key(index));
             }
+            layout.suites_by_key.push(suites);
         }
         for suite in &self.suites.names {
             let mut own = self.suites.platforms_of(suite);
             let first = own.find(|platform| !filter.rules_out(platform));
             let source = PlatformSource::Fixed(first.unwrap_or(self.platforms[0]).to_owned());
-            suite_sources.entry((*suite).to_owned()).or_insert(source);
+            layout.sources.entry((*suite).to_owned()).or_insert(source);
         }
         let rows = if wants_pairs && axes.len() > 1 {
             self.choose_pairs(&axes, filter, entry.key)?
         } else {
             self.list_all(&axes, entry.key)?
         };
-        let suite_sources = Arc::new(suite_sources);
+        let layout = Arc::new(layout);
         let place = |row: Vec<usize>| {
             let choices = axes.iter().zip(row).map(|(axis, value)| PlatformChoice {
                 key: axis.key.to_owned(),
                 platform: axis.platforms[value].to_owned(),
             });
-            Arc::new(Placement::combined(
-                choices.collect(),
-                suite_sources.clone(),
-            ))
+            Arc::new(Placement::combined(choices.collect(), layout.clone()))
         };
         Ok(Placements {
             keys: axes.iter().map(|axis| axis.key.to_owned()).collect(),

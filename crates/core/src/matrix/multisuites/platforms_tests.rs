@@ -103,6 +103,20 @@ fn other_members_are_on_their_first_platform() {
 }
 
 #[test]
+fn key_adds_its_suites_unless_one_is_a_member() {
+    let members = |steps: &str| {
+        let matrix = build(&multisuite("platforms: {web: a, db: b}", steps)).unwrap();
+        let suites = matrix.clusters[0]
+            .members
+            .iter()
+            .map(|member| &*member.suite);
+        suites.collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(members("verify all"), "server client web1 web2 db");
+    assert_eq!(members("converge web2"), "server client web2 db");
+}
+
+#[test]
 fn first_key_that_matches_a_suite_decides() {
     let text = "{name: m, platforms: {web2: b, 'role:web': [a, win]}, steps: [converge web]}";
     let matrix = build(text).unwrap();
@@ -196,11 +210,6 @@ fn mistakes_name_their_cause() {
             "platforms: {server: [a, win]}",
             "",
             "`server` does not run on `win`",
-        ),
-        (
-            "platforms: {db: all}",
-            "",
-            "`db` in `platforms` is not a member",
         ),
         (
             "platforms: {web: a, web1: b}",
@@ -305,7 +314,7 @@ fn pairs_are_those_of_all_allowed_combinations() {
     for filter in [
         "excludes: [p1]",
         "includes: [p1]",
-        "excludes: [{r0: p0, r1: [p0, p1]}, {r0: p0, r1: p2, r3: /[01]/}]",
+        "excludes: [{r0: p0, r1: [p0, p1]}, {r0: p0, r1: p2, r3: /p0|p1/}]",
         "includes: [{r2: p1, r3: p1}, {r0: p2}], excludes: {r1: p0, r0: p2}",
     ] {
         let all = build_product(4, 3, filter).unwrap();

@@ -41,6 +41,13 @@ pub(super) fn check_multisuites(
             suites: estimate_members(node, &shapes, parent, suites),
             steps: HashMap::new(),
         };
+        let first = placements[position].list.first();
+        for chosen in first
+            .into_iter()
+            .flat_map(|placement| placement.suites_by_key())
+        {
+            counted.suites.extend(chosen.iter().map(String::as_str));
+        }
         // A step is first read for all suites that it can mean, members or not.
         let read = count_all(&shapes, None, &mut everyone);
         let mut built = 0_usize;
