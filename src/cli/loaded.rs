@@ -145,6 +145,9 @@ impl Loaded {
     /// What the names select for `command`: with `destroy` also what the configuration does not have
     /// any more.
     pub fn choose_for(&self, command: Command, names: &Names) -> Result<Selection, CliError> {
+        if matches!(command, Command::Test | Command::Verify) {
+            self.refuse_ambiguous(names)?;
+        }
         if command != Command::Destroy {
             return self.choose(names);
         }
@@ -153,6 +156,24 @@ impl Loaded {
             chosen.add(self.made_alone());
         }
         Ok(chosen)
+    }
+
+    /// A pass of one instance must not be taken for a pass of all clusters with that member.
+    fn refuse_ambiguous(&self, names: &Names) -> Result<(), CliError> {
+        for name in &names.names {
+            if let Some(cluster) = self.session.matrix().find_shadowed_cluster(name) {
+                let multisuite = &cluster.multisuite;
+                return Err(CliError::usage(
+                    format!(
+                        "`{name}` is an instance, and also a part of the combinations of `{multisuite}`"
+                    ),
+                    [format!(
+                        "Write '{multisuite}-.*{name}' for those clusters, or '^{name}$' for the instance alone."
+                    )],
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Says which instances a test of everything leaves out, since they belong to no cluster.

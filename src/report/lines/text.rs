@@ -54,6 +54,14 @@ pub fn short<'a>(name: &'a str, platforms: &[String]) -> &'a str {
     suite.filter(|suite| !suite.is_empty()).unwrap_or(name)
 }
 
+/// The name of a member in a place that shows its `cluster` too. In a combination of platforms, that leaves its suite.
+pub fn short_member<'a>(name: &'a str, cluster: &str, platforms: &[String]) -> &'a str {
+    let suite = name
+        .strip_suffix(cluster)
+        .and_then(|rest| rest.strip_suffix("-in-"));
+    suite.unwrap_or_else(|| short(name, platforms))
+}
+
 /// A line of a command's output that cannot harm a terminal: control characters and escape
 /// sequences are taken out, of what was overwritten (`10%\r20%`) the last stays. With `colours`,
 /// colour sequences stay and are closed at the end.

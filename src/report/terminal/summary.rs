@@ -9,6 +9,7 @@ use console::{measure_text_width, truncate_str};
 use crate::report::lines::details::checks_idempotence;
 use crate::report::lines::text::{
     AS_EXPECTED, UNCHANGED, action_title, is_routine, left_out, minutes, path, safe, short,
+    short_member,
 };
 
 /// Columns of a table that is written to no terminal.
@@ -255,7 +256,7 @@ fn row(subject: &Subject, done: &Done, platforms: &[String]) -> Row {
             format!(
                 "{} {}",
                 action_title(&done.what),
-                short(instance, platforms)
+                short_member(instance, &subject.name, platforms)
             )
         }
         ([], _) => action_title(&done.what).into(),

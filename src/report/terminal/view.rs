@@ -12,7 +12,7 @@ use jiff::Timestamp;
 
 use super::folded::Folded;
 use crate::report::lines::line::Line;
-use crate::report::lines::text::{after, doing, elapsed, path, safe, short};
+use crate::report::lines::text::{after, doing, elapsed, path, safe, short, short_member};
 use crate::report::stored::expected::Expected;
 
 /// Terminals with fewer columns get the short forms.
@@ -143,7 +143,8 @@ impl Clock<'_> {
         let text = safe(&line.text, false).replace('\t', " ");
         match &line.instance {
             Some(name) if !self.narrow => {
-                Row::new(format!("  | [{}] {text}", short(name, self.platforms)), "")
+                let name = short_member(name, &line.subject, self.platforms);
+                Row::new(format!("  | [{name}] {text}"), "")
             }
             _ => Row::new(format!("  | {text}"), ""),
         }
@@ -173,7 +174,8 @@ impl Clock<'_> {
     /// A line a member: those at work first, each with what it does and for how long.
     fn members(&self, subject: &Subject) -> Vec<Row> {
         let names = subject.members.iter();
-        let names = names.map(|name| measure_text_width(short(name, self.platforms)));
+        let names =
+            names.map(|name| measure_text_width(short_member(name, &subject.name, self.platforms)));
         let longest = names.max();
         let width = if self.narrow { 0 } else { longest.unwrap_or(0) };
         let (mut busy, mut idle) = (Vec::new(), Vec::new());
@@ -181,7 +183,7 @@ impl Clock<'_> {
         let at_work = at_work.filter_map(|it| Some((it.place.instance.as_deref()?, it)));
         let at_work: HashMap<&str, &Running> = at_work.collect();
         for member in &subject.members {
-            let name = short(member, self.platforms);
+            let name = short_member(member, &subject.name, self.platforms);
             match at_work.get(member.as_str()) {
                 Some(running) => busy.push(Row::new(
                     format!("  {name:width$}  {}", word(running)),

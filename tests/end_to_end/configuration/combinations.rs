@@ -161,3 +161,27 @@ multisuites: [{{name: m, platforms: {{server: a, client: all}}, steps: [{{step: 
         }
     }
 }
+
+#[test]
+fn name_of_an_instance_and_of_a_column_is_refused() {
+    let project = project(BOTH, "*");
+    let plain = "- {name: plain, steps: [{step: exec client, command: id}]}\n";
+    project.write("kitchen.yml", &(project.read("kitchen.yml") + plain));
+    let ran = project.kitchen("test client-alma");
+    ran.exits(2).complains("acceptance-.*client-alma");
+    let ran = project.kitchen("test acceptance-.*client-alma --destroy=always");
+    ran.exits(10).prints("Results of acceptance");
+}
+
+#[needs("sandbox")]
+#[test]
+fn shared_settings_are_checked_on_each_platform() {
+    let text = "
+driver: sandbox
+platforms: [{name: debian}, {name: windows}]
+suites: [{name: server}, {name: client}]
+multisuites: [{name: m, platforms: {server: debian, client: windows}, steps: [{step: exec all, command: id}]}]
+";
+    let project = Project::new().file("kitchen.yml", text);
+    project.kitchen("test").exits(3).complains("POSIX shell");
+}

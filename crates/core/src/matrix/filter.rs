@@ -63,10 +63,20 @@ impl Entries {
     fn read(node: &Node, key: &str, takes_maps: bool) -> Result<Self, BadPattern> {
         let mut entries = Self::default();
         for entry in node.get(key).map(Node::one_or_many).unwrap_or_default() {
-            let Some(map) = entry.as_map().filter(|map| takes_maps && !map.is_empty()) else {
+            let Some(map) = entry.as_map().filter(|_| takes_maps) else {
                 entries.platforms.push(read_pattern(key, entry)?);
                 continue;
             };
+            if map.is_empty()
+                || map
+                    .values()
+                    .any(|value| value.node.as_list().is_some_and(<[_]>::is_empty))
+            {
+                return Err(BadPattern {
+                    message: format!("this entry of `{key}` names no platform"),
+                    at: entry.span,
+                });
+            }
             let mut conditions = Vec::new();
             for (name, value) in map {
                 let platforms = value.node.one_or_many().iter();
@@ -80,14 +90,6 @@ impl Entries {
             entries.combinations.push(conditions);
         }
         Ok(entries)
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.platforms.is_empty() && self.combinations.is_empty()
-    }
-
-    pub fn names(&self, platform: &str) -> bool {
-        matches_any(&self.platforms, platform)
     }
 
     fn describes(&self, choices: &[PlatformChoice]) -> bool {
@@ -137,22 +139,17 @@ impl Filter {
 
     /// Whether the platform passes; `includes` beats `excludes`.
     pub(crate) fn lets(&self, platform: &str) -> bool {
-        self.accepts(&[platform], &[])
+        if self.includes.platforms.is_empty() {
+            !matches_any(&self.excludes.platforms, platform)
+        } else {
+            matches_any(&self.includes.platforms, platform)
+        }
     }
 
-    /// Whether machines on `platforms` pass together, in a cluster with these `choices`.
-    pub(super) fn accepts(&self, platforms: &[&str], choices: &[PlatformChoice]) -> bool {
-        let is_included = self.includes.is_empty()
-            || self.includes.describes(choices)
-            || platforms.iter().any(|name| self.includes.names(name));
-        is_included
+    /// Whether the maps let a cluster with these `choices` pass.
+    pub(super) fn lets_combination(&self, choices: &[PlatformChoice]) -> bool {
+        (self.includes.combinations.is_empty() || self.includes.describes(choices))
             && !self.excludes.describes(choices)
-            && !platforms.iter().any(|name| self.rules_out(name))
-    }
-
-    /// Whether `excludes` names the platform, and `includes` does not.
-    pub(super) fn rules_out(&self, platform: &str) -> bool {
-        self.excludes.names(platform) && !self.includes.names(platform)
     }
 
     pub(super) fn conditions(&self) -> impl Iterator<Item = &Condition> {
@@ -202,7 +199,7 @@ pub(crate) fn find_overruled_exclusion(
     let filter = Filter::of(node).ok()?;
     let platform = platforms
         .iter()
-        .find(|name| filter.excludes.names(name) && filter.includes.names(name))?;
+        .find(|name| matches_any(&filter.excludes.platforms, name) && filter.lets(name))?;
     let problem = Problem::advice("`excludes` has no effect beside `includes`")
         .at(sources, span, format!("{platform} is still included"))
         .help("Remove `excludes`, and let `includes` name only the platforms that you want.");

@@ -33,6 +33,13 @@ pub(super) enum PlatformSource {
     Fixed(String),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Acceptance {
+    None,
+    Some,
+    All,
+}
+
 impl Placement {
     /// All suites are on `platform`.
     pub(super) fn single(platform: &str) -> Self {
@@ -86,30 +93,37 @@ impl Placement {
         &self.layout.suites_by_key
     }
 
-    /// Whether `filter` accepts the cluster as a whole.
+    /// Whether `filter` accepts the cluster, and the platforms of all its keys.
     pub(super) fn passes(&self, filter: &Filter) -> bool {
-        self.passes_for(filter, [])
+        self.judge(filter, []) == Acceptance::All
     }
 
-    /// Whether `filter` accepts a step on the members that `names` mean. If there are none, or a
-    /// name has no single platform, the platforms of the combination decide.
-    pub(super) fn passes_for<'a>(
+    pub(super) fn passes_for(&self, filter: &Filter, suite: &str) -> bool {
+        self.judge(filter, [suite]) == Acceptance::All
+    }
+
+    /// How many of the members that `names` mean pass `filter`. Without names, or if one has no single
+    /// platform, all keys count.
+    pub(super) fn judge<'a>(
         &self,
         filter: &Filter,
         names: impl IntoIterator<Item = &'a str>,
-    ) -> bool {
-        if let Some(platform) = self.single_platform() {
-            return filter.lets(platform);
+    ) -> Acceptance {
+        if !filter.lets_combination(&self.choices) {
+            return Acceptance::None;
         }
         let named = names.into_iter().map(|name| self.platform_of(name));
         let platforms = match named.collect::<Option<Vec<&str>>>() {
             Some(platforms) if !platforms.is_empty() => platforms,
-            _ => self
-                .choices
-                .iter()
-                .map(|choice| &*choice.platform)
-                .collect(),
+            _ => {
+                let chosen = self.choices.iter().map(|choice| &*choice.platform);
+                chosen.chain(self.single_platform()).collect()
+            }
         };
-        filter.accepts(&platforms, &self.choices)
+        match platforms.iter().filter(|name| filter.lets(name)).count() {
+            0 => Acceptance::None,
+            count if count == platforms.len() => Acceptance::All,
+            _ => Acceptance::Some,
+        }
     }
 }

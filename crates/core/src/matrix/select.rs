@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use super::names::joined;
 use super::pattern::regex;
 use super::{Cluster, Instance, Matrix};
 use crate::config;
@@ -112,6 +113,18 @@ impl Matrix {
         })
     }
 
+    /// A combination whose name contains `name`, if that is the name of an instance too. [`Matrix::select`]
+    /// then gives the instance, although `client-debian-12` may have been meant for all clusters with that client.
+    pub fn find_shadowed_cluster(&self, name: &str) -> Option<&Arc<Cluster>> {
+        self.instances
+            .iter()
+            .find(|instance| instance.name == name)?;
+        self.clusters.iter().find(|cluster| {
+            let mut choices = cluster.placement.choices.iter();
+            choices.any(|choice| joined(&choice.key, &choice.platform) == name)
+        })
+    }
+
     /// As [`Matrix::select`], but among instances only.
     pub fn select_instances(
         &self,
@@ -170,7 +183,11 @@ impl Matrix {
             // Names of instances have no dots, those of platforms do.
             found.clusters = kept(&self.clusters, |cluster| {
                 let mut members = cluster.members.iter();
-                cluster.platform == pattern || members.any(|member| member.platform == pattern)
+                let mut choices = cluster.placement.choices.iter();
+                cluster.platform == pattern
+                    || members.any(|member| member.platform == pattern)
+                    || choices
+                        .any(|choice| format!("{}-{}", choice.key, choice.platform) == pattern)
             });
             if found.clusters.is_empty() {
                 found.instances = kept(&self.instances, |instance| instance.platform == pattern);

@@ -268,6 +268,8 @@ fn unknown_secrets_in_a_log_are_masked() {
     for line in [
         "FATAL: postgres://shop:correct-horse@db/ is down",
         "env: API_TOKEN=correct-horse",
+        "env: JWT=correct-horse",
+        "psk=correct-horse",
         r#"{"password": "correct-horse"}"#,
     ] {
         let quoted = quote(&book(&format!("30 db {line}")), after_outage());

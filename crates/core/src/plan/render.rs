@@ -54,8 +54,14 @@ impl Printer<'_> {
             self.line(2, &warning.help);
         }
         self.line(1, "members");
+        let cluster = task.cluster.as_ref();
+        let is_combination = cluster.is_some_and(|cluster| !cluster.placement.choices.is_empty());
         for member in task.subject.members() {
-            self.member(member);
+            self.line(2, &member.name);
+            if is_combination {
+                self.line(3, format_args!("platform {}", member.platform));
+            }
+            self.plugins(member);
         }
         if !task.hosts.is_empty() {
             self.line(1, "hosts that will be reinstalled");
@@ -81,8 +87,7 @@ impl Printer<'_> {
         }
     }
 
-    fn member(&mut self, member: &Instance) {
-        self.line(2, &member.name);
+    fn plugins(&mut self, member: &Instance) {
         for kind in Kind::ALL {
             if kind == Kind::Verifier && member.has_idle_verifier() {
                 continue;

@@ -98,11 +98,15 @@ pub fn add(
     // A platform without a name has its own error.
     let sound =
         platforms.len() == config::items(&config.tree, "platforms").len() && !problems.has_error();
-    let clusters = matrix.clusters.iter().map(|it| it.multisuite.as_str());
-    let clusters: HashSet<&str> = clusters.collect();
+    let mut clusters: HashMap<&str, HashSet<&str>> = HashMap::new();
+    for cluster in &matrix.clusters {
+        let built = clusters.entry(&cluster.multisuite).or_default();
+        built.insert(&cluster.platform);
+    }
     for multisuite in multisuites.iter().filter(|it| sound && !it.strange) {
-        if !clusters.contains(multisuite.name) {
-            refusals.push(comes_to_nothing(multisuite, &names, sources));
+        match clusters.get(multisuite.name) {
+            Some(built) => refusals.extend(find_idle_combination(multisuite, built, sources)),
+            None => refusals.push(comes_to_nothing(multisuite, &names, sources)),
         }
     }
     // With `based_on`, the other clusters are not built.
@@ -143,6 +147,33 @@ fn place_all(
     all
 }
 
+/// A combination that `platforms` asks for must not vanish because the filters of all steps leave it out.
+fn find_idle_combination(
+    multisuite: &Multisuite<'_>,
+    built: &HashSet<&str>,
+    sources: &Sources,
+) -> Option<Problem> {
+    let mut placements = multisuite.placements.iter();
+    let idle = placements.find(|placement| {
+        placement.single_platform().is_none() && !built.contains(placement.name.as_str())
+    })?;
+    let choices = idle.choices.iter();
+    let choices: Vec<String> = choices
+        .map(|choice| format!("{}: {}", choice.key, choice.platform))
+        .collect();
+    let (name, combination) = (multisuite.name, choices.join(", "));
+    let problem = Problem::error(format!(
+        "`{name}` has no step for the combination {{{combination}}}"
+    ))
+    .at(
+        sources,
+        name_span(multisuite.node),
+        "the filters of all its steps leave that out",
+    )
+    .help("Add a step for it, or leave it out with `includes` or `excludes` of the multisuite.");
+    Some(problem)
+}
+
 /// A step or block that its own `includes` or `excludes` leave out of every cluster: a test that it
 /// holds would never be run, and nobody would see it.
 fn runs_nowhere(span: Span, sources: &Sources) -> Problem {
@@ -150,7 +181,7 @@ fn runs_nowhere(span: Span, sources: &Sources) -> Problem {
         .at(sources, span, "leaves it out everywhere")
         .help(
             "Together with those of the blocks and the multisuite around it, its `includes` and \
-             `excludes` leave no platform. Change them, or remove the step.",
+             `excludes` leave no cluster. Change them, or remove the step.",
         )
 }
 

@@ -13,7 +13,7 @@ use crate::matrix::filter::{Condition, Filter, read_pattern};
 use crate::matrix::model::platform_choice::PlatformChoice;
 use crate::matrix::placement::{Layout, Placement, PlatformSource};
 use crate::matrix::steps::Suites;
-use crate::matrix::steps::names::plain;
+use crate::matrix::steps::names::{is_pattern, plain};
 use crate::matrix::values::fields::Fields;
 
 pub(super) const KEY: &str = "platforms";
@@ -87,8 +87,8 @@ impl<'a> Placer<'a> {
                 ));
             }
             (None, _) => {
-                let help = format!("Write it beside a key such as {EXAMPLE}.");
-                fields.report_idle(COMBINATIONS_KEY, "without `platforms`", &help);
+                let help = "Write it in the multisuite that has `platforms`.";
+                fields.report_idle(COMBINATIONS_KEY, "without `platforms`", help);
                 inherited.unwrap_or(&self.singles).clone()
             }
         };
@@ -113,7 +113,7 @@ impl<'a> Placer<'a> {
         for (index, (key, value)) in self.read_keys(entry)?.iter().enumerate() {
             let suites = self.claim_suites(key, value.key, &layout.sources)?;
             let mut platforms = self.read_platforms(key, value, &suites)?;
-            platforms.retain(|platform| !filter.rules_out(platform));
+            platforms.retain(|platform| filter.lets(platform));
             let key = plain(key);
             axes.push(Axis { key, platforms });
             let suites: Vec<String> = suites.into_iter().map(str::to_owned).collect();
@@ -126,8 +126,10 @@ impl<'a> Placer<'a> {
         }
         for suite in &self.suites.names {
             let mut own = self.suites.platforms_of(suite);
-            let first = own.find(|platform| !filter.rules_out(platform));
-            let source = PlatformSource::Fixed(first.unwrap_or(self.platforms[0]).to_owned());
+            let first = own.find(|platform| filter.lets(platform));
+            // If the suite becomes a member without one, the error names a platform of the multisuite.
+            let platform = first.or_else(|| axes[0].platforms.first().copied());
+            let source = PlatformSource::Fixed(platform.unwrap_or_default().to_owned());
             layout.sources.entry((*suite).to_owned()).or_insert(source);
         }
         let rows = if wants_pairs && axes.len() > 1 {
@@ -226,8 +228,12 @@ impl<'a> Placer<'a> {
             matching.retain(|platform| is_all || pattern.matches(platform));
             if matching.is_empty() {
                 let message = format!("`{text}` in `platforms` names no platform");
-                let known = self.platforms.iter().copied();
-                return Err(self.error(message, node.span).suggest(text, known));
+                let problem = self.error(message, node.span);
+                return Err(if is_pattern(text) && !text.starts_with('/') {
+                    problem.help("Write `all`, or a regular expression such as `/^debian/`.")
+                } else {
+                    problem.suggest(text, self.platforms.iter().copied())
+                });
             }
             matching.retain(|platform| {
                 let mut suites = suites.iter();
@@ -294,26 +300,26 @@ impl<'a> Placer<'a> {
     }
 }
 
-/// Translates `filter` into indexes. The platforms that it rules out by name are not in `axes`.
+/// Translates the maps of `filter` into indexes.
 fn describe_space(axes: &[Axis<'_>], filter: &Filter) -> Space {
-    let mark = |key: usize, is_marked: &dyn Fn(&str) -> bool| {
-        let platforms = axes[key].platforms.iter();
-        (key, platforms.map(|platform| is_marked(platform)).collect())
-    };
     // A map with an unknown key matches nothing.
     let translate = |conditions: &Vec<Condition>| -> Option<Rule> {
         let parts = conditions.iter().map(|condition| {
             let key = axes.iter().position(|axis| axis.key == condition.key)?;
-            Some(mark(key, &|platform| condition.allows(platform)))
+            let platforms = axes[key].platforms.iter();
+            Some((
+                key,
+                platforms
+                    .map(|platform| condition.allows(platform))
+                    .collect(),
+            ))
         });
         parts.collect()
     };
-    let (includes, excludes) = (&filter.includes, &filter.excludes);
-    let by_name = (0..axes.len()).map(|key| vec![mark(key, &|platform| includes.names(platform))]);
-    let required = includes.combinations.iter().filter_map(translate);
+    let (included, excluded) = (&filter.includes.combinations, &filter.excludes.combinations);
     Space {
         sizes: axes.iter().map(|axis| axis.platforms.len()).collect(),
-        required: (!includes.is_empty()).then(|| required.chain(by_name).collect()),
-        forbidden: excludes.combinations.iter().filter_map(translate).collect(),
+        required: (!included.is_empty()).then(|| included.iter().filter_map(translate).collect()),
+        forbidden: excluded.iter().filter_map(translate).collect(),
     }
 }

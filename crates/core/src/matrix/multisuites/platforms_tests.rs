@@ -132,9 +132,9 @@ fn filters_choose_combinations() {
             "a+a b+a b+b b+win",
         ),
         ("excludes: [a]", "b+b b+win"),
-        ("includes: [a]", "a+a a+b a+win b+a"),
+        ("includes: [b, win]", "b+b b+win"),
         ("includes: {client: /^w/}", "a+win b+win"),
-        ("includes: [win], excludes: {server: b}", "a+win"),
+        ("includes: [a, win], excludes: {client: a}", "a+win"),
     ] {
         assert_eq!(
             combinations(&format!("{BOTH}, {filter}")),
@@ -172,8 +172,12 @@ fn filter_of_a_step_looks_at_its_members() {
             "a+win:server b+win:server",
         ),
         (
-            "{steps: [verify server], includes: [win]}",
+            "{steps: [verify server], includes: {client: win}}",
             "a+win:server b+win:server",
+        ),
+        (
+            "{steps: [verify server], excludes: [a, win]}",
+            "b+a:server b+b:server b+win:server",
         ),
     ] {
         assert_eq!(verified(step), expected, "{step}");
@@ -182,7 +186,7 @@ fn filter_of_a_step_looks_at_its_members() {
 
 #[test]
 fn heir_has_the_combinations_of_its_parent() {
-    let heir = "{name: more, extends: m, includes: [win], steps: [converge db]}";
+    let heir = "{name: more, extends: m, includes: {client: win}, steps: [converge db]}";
     let matrix = build(&format!("{heir}, {}", multisuite(BOTH, "verify client"))).unwrap();
     assert_eq!(matrix.clusters.len(), 8);
     assert_eq!(matrix.clusters[1].name, "more-server-b-client-win");
@@ -242,6 +246,22 @@ fn mistakes_name_their_cause() {
             "{step: verify server, includes: [win]}",
             "done on no platform",
         ),
+        (
+            BOTH,
+            "{steps: [verify server, verify client], excludes: [win]}",
+            "whose platform",
+        ),
+        (
+            BOTH,
+            "{step: partition server | client, includes: [a]}",
+            "whose platform",
+        ),
+        (BOTH, "{step: sleep 1s, includes: [a]}", "whose platform"),
+        (
+            "platforms: {server: all}, excludes: {server: []}",
+            "",
+            "names no platform",
+        ),
     ] {
         let message = build(&multisuite(keys, step)).unwrap_err().message;
         assert!(message.contains(expected), "{keys}: {message}");
@@ -253,6 +273,15 @@ fn mistakes_name_their_cause() {
     assert!(
         message.contains("cannot have its own `platforms`"),
         "{message}"
+    );
+}
+
+#[test]
+fn combination_without_a_step_is_refused() {
+    let text = format!("{{name: m, {BOTH}, steps: [{{step: converge client, excludes: [win]}}]}}");
+    assert_eq!(
+        build(&text).unwrap_err().message,
+        "`m` has no step for the combination {server: a, client: win}"
     );
 }
 
@@ -313,7 +342,7 @@ fn pairs_of_four_roles_on_five_platforms_need_25_clusters() {
 fn pairs_are_those_of_all_allowed_combinations() {
     for filter in [
         "excludes: [p1]",
-        "includes: [p1]",
+        "includes: [p1, p2]",
         "excludes: [{r0: p0, r1: [p0, p1]}, {r0: p0, r1: p2, r3: /p0|p1/}]",
         "includes: [{r2: p1, r3: p1}, {r0: p2}], excludes: {r1: p0, r0: p2}",
     ] {

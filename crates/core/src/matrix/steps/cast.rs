@@ -33,6 +33,8 @@ pub(crate) struct Cast<'a> {
     /// Whether no other cluster follows, so that this one can take the steps without copying them.
     pub(crate) is_last: bool,
     pub(in crate::matrix) filter_uses: FilterUses,
+    /// The filters that accept only some members of a step or block that acts as a whole.
+    pub(super) undecided_filters: Vec<Span>,
     /// The members that the filter of the current step leaves out.
     left_out: HashSet<&'a str>,
 }
@@ -46,6 +48,7 @@ impl<'a> Cast<'a> {
         Self {
             placement,
             filter_uses: FilterUses::new(),
+            undecided_filters: Vec::new(),
             left_out: HashSet::new(),
             roles,
             suites: members.iter().map(|it| it.suite.as_str()).collect(),
@@ -72,6 +75,19 @@ impl<'a> Cast<'a> {
             let problem = Problem::error(message).at(sources, span, "here");
             self.problems.push(problem.help(help.clone()));
         }
+        let choices = self.placement.choices.iter();
+        let keys: Vec<String> = choices
+            .map(|choice| format!("`{{{}: PLATFORM}}`", choice.key))
+            .collect();
+        for span in self.undecided_filters {
+            let problem = Problem::error("this filter does not say whose platform it means")
+                .at(sources, span, "only some of the members pass it")
+                .help(format!(
+                    "Write {} in place of the platform's name.",
+                    keys.join(" or ")
+                ));
+            self.problems.push(problem);
+        }
         self.problems
     }
 }
@@ -80,7 +96,7 @@ impl Cast<'_> {
     /// The block with a step for each member that `group` can mean, and that passes `filter`.
     pub(super) fn group(&mut self, group: &Group, filter: &Filter) -> Option<StepNode> {
         if filter.span.is_some() {
-            let is_left_out = |suite: &&str| !self.placement.passes_for(filter, [*suite]);
+            let is_left_out = |suite: &&str| !self.placement.passes_for(filter, suite);
             self.left_out = self.suites.iter().copied().filter(is_left_out).collect();
         }
         let mut shared = StepGroup {

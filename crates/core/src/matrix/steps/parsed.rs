@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::Instance;
 use super::super::filter::Filter;
-use super::super::placement::Placement;
+use super::super::placement::{Acceptance, Placement};
 use super::cast::Cast;
 use super::group::Group;
 use super::names::{meant, share};
@@ -94,23 +94,36 @@ impl Parsed {
         node
     }
 
-    /// Whether its filter leaves anything to do in a cluster with this placement.
-    fn applies(&self, placement: &Placement) -> bool {
+    /// What its filter says in a cluster with this placement. `Some` means that it cannot decide, because
+    /// the step or block acts as a whole.
+    fn judge(&self, placement: &Placement) -> Acceptance {
         let filter = &self.filter;
-        match &self.body {
-            _ if filter.span.is_none() => true,
-            Body::Step(step, ..) => placement.passes_for(filter, step.suites().map(String::as_str)),
-            Body::Group(group) if !group.candidates.is_empty() => {
-                let mut candidates = group.candidates.iter();
-                candidates.any(|candidate| placement.passes_for(filter, [&*candidate.suite]))
-            }
-            Body::Group(_) | Body::Block { .. } => placement.passes(filter),
+        if filter.span.is_none() {
+            return Acceptance::All;
         }
+        if placement.single_platform().is_some() {
+            return placement.judge(filter, []);
+        }
+        if let Body::Group(group) = &self.body {
+            let mut candidates = group.candidates.iter();
+            let has_member =
+                candidates.any(|candidate| placement.passes_for(filter, &candidate.suite));
+            return if has_member {
+                Acceptance::All
+            } else {
+                Acceptance::None
+            };
+        }
+        let mut names = Vec::new();
+        self.written_names(&mut names);
+        placement.judge(filter, names.into_iter().map(|(name, _)| name))
     }
 
     fn resolve(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
-        if !self.applies(cast.placement) {
-            return None;
+        match self.judge(cast.placement) {
+            Acceptance::None => return None,
+            Acceptance::Some => cast.undecided_filters.extend(self.filter.span),
+            Acceptance::All => {}
         }
         let (options, origin, content) = match &self.body {
             Body::Step(step, ..) if step.groups.is_empty() => {
@@ -202,7 +215,7 @@ impl Parsed {
         with_recruits: bool,
         into: &mut Vec<(&'a str, Span)>,
     ) {
-        if placement.is_some_and(|placement| !self.applies(placement)) {
+        if placement.is_some_and(|placement| self.judge(placement) == Acceptance::None) {
             return;
         }
         let content = match &self.body {

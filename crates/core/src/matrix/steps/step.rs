@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use banquet_sdk::Section;
 
 use super::super::Instance;
-use super::super::filter::{Filter, filter};
+use super::super::filter::filter;
 use super::declare::{Draft, Parser};
 use super::form::{Form, Sides, Syntax};
 use super::names::{is_pattern, plain, share};
@@ -131,7 +131,7 @@ impl Reader<'_> {
             Ok((draft.options, action))
         });
         let settings = fields.rest();
-        let acts_on = self.acted_on(suite.as_deref(), &filter);
+        let acts_on = self.acted_on(suite.as_deref());
         let keyed = Keyed {
             form,
             further,
@@ -360,14 +360,14 @@ impl Reader<'_> {
         service.ready.is_some().then(|| service.ready_keys.clone())
     }
 
-    /// The instances that a step on `suite` acts on. `own` is the filter of that step.
-    fn acted_on(&self, suite: Option<&str>, own: &Filter) -> Vec<&'_ Instance> {
+    /// The instances that a step on `suite` acts on.
+    fn acted_on(&self, suite: Option<&str>) -> Vec<&'_ Instance> {
         let Some(suite) = suite else {
             return Vec::new();
         };
-        let of_blocks = || self.filters.iter().filter(|filter| filter.span != own.span);
         let placements = self.placements.iter().filter(|placement| {
-            placement.passes_for(own, [suite]) && of_blocks().all(|filter| placement.passes(filter))
+            let mut filters = self.filters.iter();
+            filters.all(|filter| placement.passes_for(filter, suite))
         });
         let platforms = placements.filter_map(|placement| placement.platform_of(suite));
         let platforms: HashSet<&str> = platforms.collect();

@@ -229,7 +229,7 @@ impl Planner<'_> {
         self.plugin(instance, kind, found);
         let used = instance.plugin(kind);
         let section = &*used.section;
-        if !maker.is_first_look(kind, section) {
+        if !maker.is_first_look(kind, section, &instance.platform) {
             return;
         }
         let Some(info) = self.registry.info(kind, &used.name) else {

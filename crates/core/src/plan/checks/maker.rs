@@ -24,7 +24,7 @@ pub(in crate::plan) struct Maker {
     /// Whether something that ran may have made any path.
     may_have: bool,
     /// Settings that were looked at; kept, so that no others come to lie at their addresses.
-    seen: HashMap<(Kind, usize), Arc<Section>>,
+    seen: HashMap<(Kind, usize, String), Arc<Section>>,
     /// Paths that are missing so far and stop nothing.
     pub doubts: Vec<Obstacle>,
     /// See [`Task::refused_settings`].
@@ -49,9 +49,14 @@ impl Maker {
         }
     }
 
-    /// Whether these settings are looked at for the first time.
-    pub(crate) fn is_first_look(&mut self, kind: Kind, section: &Arc<Section>) -> bool {
-        let key = (kind, Arc::as_ptr(section) as usize);
+    /// Whether these settings are looked at for the first time on this platform.
+    pub(crate) fn is_first_look(
+        &mut self,
+        kind: Kind,
+        section: &Arc<Section>,
+        platform: &str,
+    ) -> bool {
+        let key = (kind, Arc::as_ptr(section) as usize, platform.to_owned());
         self.seen.insert(key, section.clone()).is_none()
     }
 

@@ -9,7 +9,7 @@ use banquet_sdk::monitor::Protocol;
 use crate::report::formats::html::health::incidents;
 use crate::report::formats::html::markup::short_list;
 use crate::report::formats::html::observations::Tracks;
-use crate::report::lines::text::short;
+use crate::report::lines::text::short_member;
 
 /// Ports and faults that are named for one link or node.
 pub const MAX_DETAILS: usize = 8;
@@ -49,7 +49,7 @@ impl<'a> Map<'a> {
         for member in &subject.members {
             let index = map.node_index(Some(member));
             map.nodes[index] = Node {
-                label: short(member, platforms),
+                label: short_member(member, &subject.name, platforms),
                 is_member: true,
                 has_incident: !incidents(tracks, member).is_empty(),
                 not_measured: tracks.not_measured.get(member).map(String::as_str),
