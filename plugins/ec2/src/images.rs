@@ -1,5 +1,8 @@
 //! The image of an instance: the one that is named, or the best of those that a search finds.
 
+use std::time::SystemTime;
+
+use aws_sdk_ec2::primitives::{DateTime, DateTimeFormat};
 use aws_sdk_ec2::types::{BootModeValues, Image, ImageState};
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::provider::cloud::platform::{Family, Platform};
@@ -92,8 +95,8 @@ async fn named(account: &Account, id: &str) -> Result<Chosen> {
 
 async fn search(account: &Account, settings: &Settings, platform: &str) -> Result<Chosen> {
     let search: Vec<(String, Vec<String>)> = if settings.image_search.is_empty() {
-        let known = Platform::of_name(platform).ok_or_else(|| unknown(platform))?;
-        let search = crate::platform::search(&known).into_iter();
+        let search = crate::platform::search(platform).ok_or_else(|| unknown(platform))?;
+        let search = search.into_iter();
         search.map(|(key, values)| (key.into(), values)).collect()
     } else {
         let texts = |values: &[banquet_sdk::lenient::Text]| {
@@ -111,27 +114,33 @@ async fn search(account: &Account, settings: &Settings, platform: &str) -> Resul
         .client
         .describe_images()
         .set_filters(Some(filters.collect()));
-    let found = request
-        .send()
-        .await
-        .map_err(account.doing("search for an image"))?;
-    best(found.images()).map(Chosen::of).ok_or_else(|| {
-        let words: Vec<String> = search
-            .iter()
-            .map(|(key, values)| format!("{key} {}", values.join(" or ")))
-            .collect();
-        let key = if settings.image_search.is_empty() {
-            "/image_id"
-        } else {
-            "/image_search"
-        };
-        let region = &account.region;
-        Error::config(
-            key,
-            format!("no image in region {region} has {}", words.join(", ")),
-        )
-        .hint("Name an image in `image_id`, or search for another in `image_search`.")
-    })
+    // EC2 deprecates a public image after two years, and then lists it only on request. The first search
+    // leaves those out, because a publisher of daily builds has thousands.
+    for include_deprecated in [false, true] {
+        let request = request.clone().include_deprecated(include_deprecated);
+        let found = request
+            .send()
+            .await
+            .map_err(account.doing("search for an image"))?;
+        if let Some(image) = best(found.images()) {
+            return Ok(Chosen::of(image));
+        }
+    }
+    let words: Vec<String> = search
+        .iter()
+        .map(|(key, values)| format!("{key} {}", values.join(" or ")))
+        .collect();
+    let key = if settings.image_search.is_empty() {
+        "/image_id"
+    } else {
+        "/image_search"
+    };
+    let region = &account.region;
+    Err(Error::config(
+        key,
+        format!("no image in region {region} has {}", words.join(", ")),
+    )
+    .hint("Name an image in `image_id`, or search for another in `image_search`."))
 }
 
 fn unknown(platform: &str) -> Error {
@@ -156,7 +165,8 @@ fn filter_name(key: &str) -> String {
 
 /// The best image, by kitchen-ec2's rules (standard_platform.rb): the newest version of the system,
 /// then full virtualization, then EBS on a solid disk, then x86-64, then the newest build. A preview is
-/// taken only where there is nothing else. Of FreeBSD's variants, only cloud-init has sudo.
+/// taken only where there is nothing else. Of FreeBSD's variants, only cloud-init has sudo. Deprecated
+/// images come last: every search lists those of the account itself.
 fn best(images: &[Image]) -> Option<&Image> {
     let usable = |image: &&Image| image.state().is_none_or(|it| *it == ImageState::Available);
     images.iter().filter(usable).max_by_key(|image| {
@@ -165,6 +175,7 @@ fn best(images: &[Image]) -> Option<&Image> {
         // Longer numbers are builds: only the first two say which system it is.
         let version: Vec<u32> = numbers.unwrap_or_default().into_iter().take(2).collect();
         (
+            !is_deprecated(image),
             !PREVIEWS.iter().any(|it| name.contains(it)),
             version,
             image
@@ -179,6 +190,13 @@ fn best(images: &[Image]) -> Option<&Image> {
             image.creation_date().unwrap_or_default().to_owned(),
         )
     })
+}
+
+/// A public image has a time of deprecation from the start, so only one in the past counts.
+fn is_deprecated(image: &Image) -> bool {
+    let time = image.deprecation_time().unwrap_or_default();
+    DateTime::from_str(time, DateTimeFormat::DateTime)
+        .is_ok_and(|time| time <= DateTime::from(SystemTime::now()))
 }
 
 fn has_solid_disk(image: &Image) -> bool {
@@ -257,6 +275,15 @@ mod tests {
             image("RHEL-9.3_HVM", "2024").build(),
         ];
         assert_eq!(best_of(&images), "RHEL-9.3_HVM of 2024");
+    }
+
+    #[test]
+    fn a_current_image_wins_over_a_newer_deprecated_one() {
+        let withdrawn = image("app", "2021").deprecation_time("2021-06-01T00:00:00.000Z");
+        let current = image("app", "2020").deprecation_time("2999-01-01T00:00:00.000Z");
+        let images = [withdrawn.build(), current.build()];
+        assert_eq!(best_of(&images), "app of 2020");
+        assert_eq!(best_of(&images[..1]), "app of 2021");
     }
 
     #[test]

@@ -6,8 +6,9 @@ use banquet_sdk_tools::provider::cloud::platform::{DEBIANS, Family, Platform};
 /// The account of FreeBSD's current releases, and the one that kitchen-ec2 searches.
 const FREEBSD_OWNERS: [&str; 2] = ["782442783595", "118940168514"];
 
-/// Filters of EC2's list of images that find it.
-pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
+/// Filters of EC2's list of images that find the platform of this name, if it is known.
+pub fn search(name: &str) -> Option<Vec<(&'static str, Vec<String>)>> {
+    let platform = &Platform::of_name(name)?;
     let version = platform.version.as_deref();
     let v = version.unwrap_or_default();
     let (owner, names) = match platform.family {
@@ -15,6 +16,10 @@ pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
         Family::Amazon => ("137112412989", vec![format!("amzn-ami-*-{v}*")]),
         Family::Amazon2 => ("137112412989", vec![format!("amzn2-ami-hvm-2.0.{v}*")]),
         Family::Amazon2023 => ("137112412989", vec![format!("al2023-ami-2023.{v}*")]),
+        // CentOS Linux 8.4 would count as newer than CentOS Stream 8.
+        Family::Centos if name.to_lowercase().contains("-stream-") => {
+            ("125523088429", vec![format!("CentOS Stream {v}*")])
+        }
         Family::Centos => (
             "125523088429",
             vec![
@@ -45,7 +50,11 @@ pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
                 format!("FreeBSD {v}*-RELEASE*"),
                 format!("FreeBSD/EC2 {v}*-RELEASE*"),
             ];
-            return with_architecture(platform, ("owner-id", &FREEBSD_OWNERS), names);
+            return Some(with_architecture(
+                platform,
+                ("owner-id", &FREEBSD_OWNERS),
+                names,
+            ));
         }
         Family::Macos => ("100343932686", vec![format!("amzn-ec2-macos-{v}*")]),
         Family::Rhel => ("309956199498", vec![format!("RHEL-{v}*")]),
@@ -55,10 +64,14 @@ pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
             vec![format!("ubuntu/images/*/ubuntu-*-{v}*")],
         ),
         Family::Windows => {
-            return with_architecture(platform, ("owner-alias", &["amazon"]), windows(v));
+            return Some(with_architecture(
+                platform,
+                ("owner-alias", &["amazon"]),
+                windows(v),
+            ));
         }
     };
-    with_architecture(platform, ("owner-id", &[owner]), names)
+    Some(with_architecture(platform, ("owner-id", &[owner]), names))
 }
 
 fn with_architecture(
@@ -124,7 +137,7 @@ mod tests {
     use super::*;
 
     fn names(platform: &str) -> Vec<String> {
-        let search = super::search(&Platform::of_name(platform).unwrap());
+        let search = super::search(platform).unwrap();
         search
             .into_iter()
             .find(|(key, _)| *key == "name")
@@ -164,11 +177,11 @@ mod tests {
 
     #[test]
     fn an_architecture_is_asked_for_where_it_is_named() {
-        let search = super::search(&Platform::of_name("debian-12-arm64").unwrap());
+        let search = super::search("debian-12-arm64").unwrap();
         assert!(search.contains(&("architecture", vec!["arm64".into()])));
-        let search = super::search(&Platform::of_name("macos-14-arm64").unwrap());
+        let search = super::search("macos-14-arm64").unwrap();
         assert!(search.contains(&("architecture", vec!["arm64_mac".into()])));
-        let search = super::search(&Platform::of_name("debian-12").unwrap());
+        let search = super::search("debian-12").unwrap();
         assert!(search.iter().all(|(key, _)| *key != "architecture"));
     }
 

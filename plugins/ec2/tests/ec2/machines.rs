@@ -57,6 +57,33 @@ async fn current_images_of_fedora_and_freebsd_are_found() {
     }
 }
 
+#[needs("moto")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deprecated_image_is_found_if_no_current_one_matches() {
+    let cloud = cloud();
+    let project = Project::new(cloud);
+    let (centos, arm) = ("ami-0000000000centos7", "ami-0000000centos7arm");
+    let search = json!({"image_search": {"owner-id": "125523088429", "name": "CentOS 7*"}});
+    for (platform, mut values, image) in [
+        ("centos-7", json!({}), centos),
+        ("centos-7-arm64", json!({}), arm),
+        ("centos-8", json!({}), "ami-0000000000centos8"),
+        ("centos-stream-8", json!({}), "ami-0000000000stream8"),
+        ("old", search, centos),
+        ("old", json!({"image_id": centos}), centos),
+        ("debian-12", json!({}), DEBIAN),
+    ] {
+        // The request names the image, so no machine needs to start.
+        values["instance_type"] = json!("no.quota");
+        let mut web = project.machine(values);
+        web.cx.identity.platform = platform.into();
+        web.create().await.unwrap_err();
+        let notes = web.notes.text();
+        assert!(notes.contains(image), "{platform}: {notes}");
+        web.destroy().await;
+    }
+}
+
 fn no_files(directory: &std::path::Path) -> bool {
     std::fs::read_dir(directory).unwrap().next().is_none()
 }

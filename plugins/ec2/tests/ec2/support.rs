@@ -18,7 +18,7 @@ use banquet_ssh::Ssh;
 use banquet_system::process::Collect;
 use serde_json::{Value, json};
 
-/// The newest Debian of Debian's own account; the cloud has a newer one of somebody else's.
+/// The newest current Debian of Debian's own account. A deprecated one and somebody else's are newer.
 pub const DEBIAN: &str = "ami-0000000000debian2";
 
 /// Where the cloud is. It goes when this process does: its input ends then.

@@ -14,6 +14,7 @@ lets the image's user in, and user data runs. Security groups are not enforced.
 
 It is eventually consistent: a new security group is not found by the first request that changes it,
 and a started machine is still stopped at the first look. Types t2 refuse images that need UEFI.
+A deprecated image is listed only by its id, or with IncludeDeprecated.
 
 Types of machines that fail, whatever else is asked for:
     none.here          no capacity
@@ -43,16 +44,20 @@ IMAGE = os.environ.get("CLOUD_IMAGE", "banquet/debian-ssh:1")
 KEYS = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
 REGION = "eu-west-1"
 DEBIAN = "136693071363"
-FEDORA = "125523088429"
+CENTOS = FEDORA = "125523088429"
 FREEBSD = "782442783595"
 # Whom the containers of an image let in.
-USERS = {"ami-0000000000debian1": "admin", "ami-0000000000debian2": "admin"}
+USERS = {"ami-0000000000debian1": "admin", "ami-0000000000debian2": "admin", "ami-0000000000centos7": "centos"}
+DEPRECATED = {
+    "ami-0000000000centos7", "ami-0000000centos7arm", "ami-0000000000centos8", "ami-0000000000stream8",
+    "ami-0000000000debian3",
+}
 AMIS = [
     {
         "ami_id": image,
         "name": name,
         "owner_id": owner,
-        "architecture": "x86_64",
+        "architecture": "arm64" if "aarch64" in name else "x86_64",
         "virtualization_type": "hvm",
         "root_device_type": "ebs",
         "creation_date": date,
@@ -70,6 +75,11 @@ AMIS = [
     for image, name, owner, date in [
         ("ami-0000000000debian1", "debian-12-amd64-20240101-1", DEBIAN, "2024-01-01T00:00:00.000Z"),
         ("ami-0000000000debian2", "debian-12-amd64-20250101-1", DEBIAN, "2025-01-01T00:00:00.000Z"),
+        ("ami-0000000000debian3", "debian-12-amd64-20250201-1", DEBIAN, "2025-02-01T00:00:00.000Z"),
+        ("ami-0000000000centos7", "CentOS 7.9.2009 x86_64", CENTOS, "2020-11-10T00:00:00.000Z"),
+        ("ami-0000000centos7arm", "CentOS 7.9.2009 aarch64", CENTOS, "2020-11-11T00:00:00.000Z"),
+        ("ami-0000000000centos8", "CentOS 8.3.2011 x86_64", CENTOS, "2020-12-01T00:00:00.000Z"),
+        ("ami-0000000000stream8", "CentOS Stream 8 x86_64 20220125", CENTOS, "2022-01-25T00:00:00.000Z"),
         ("ami-00000000000forged", "debian-12-amd64-20990101-1", "666666666666", "2099-01-01T00:00:00.000Z"),
         ("ami-000000000fedora39", "Fedora-Cloud-Base-39-1.5.x86_64-hvm-gp3-0", FEDORA, "2025-01-01T00:00:00.000Z"),
         ("ami-000000000fedora41", "Fedora-Cloud-Base-AmazonEC2.x86_64-41-1.4", FEDORA, "2024-06-01T00:00:00.000Z"),
@@ -86,7 +96,7 @@ with tempfile.NamedTemporaryFile("w", suffix=".json") as amis:
     os.environ["MOTO_AMIS_PATH"] = amis.name
     os.environ["MOTO_ENABLE_AMI_VALIDATION"] = "true"
     os.environ["MOTO_ENABLE_KEYPAIR_VALIDATION"] = "true"
-    from flask import request
+    from flask import has_request_context, request
     from moto.core.types import Base64EncodedString
     from moto.ec2.exceptions import EC2ClientError
     from moto.ec2.models import instances
@@ -300,6 +310,18 @@ def deregister(self, image_id, *arguments, **options):
     return deregister_image(self, image_id, *arguments, **options)
 
 
+describe_images = AmiBackend.describe_images
+
+
+def describe_current(self, *arguments, **options):
+    images = describe_images(self, *arguments, **options)
+    asked = request.values if has_request_context() else {}
+    if asked.get("Action") != "DescribeImages" or asked.get("IncludeDeprecated") == "true" or "ImageId.1" in asked:
+        return images
+    return [image for image in images if image.id not in DEPRECATED]
+
+
+AmiBackend.describe_images = describe_current
 AmiBackend.create_image, AmiBackend.deregister_image = save, deregister
 instances.InstanceBackend.run_instances = run
 instances.InstanceBackend.terminate_instances = terminate
