@@ -237,8 +237,9 @@ pub(crate) async fn dial(
     let mut dialed = connection.dial(port).await?;
     // The protocol has no address for a named pipe.
     if !os::IS_WINDOWS {
-        let directory = tempfile::tempdir()?;
-        let path = directory.path().join("stream");
+        const NAME: &str = "stream";
+        let directory = banquet_system::scratch::create_socket_directory(NAME.len())?;
+        let path = directory.path().join(NAME);
         let mut listener = os::socket::Listener::bind(&path)?;
         streams.spawn(
             async move {

@@ -69,7 +69,7 @@ pub fn portable_mode(path: &Path) -> u32 {
 /// Gives each path of an archive a path of its own below a directory of the workstation.
 ///
 /// Where the file system ignores case, the second of `README` and `readme` becomes `readme~2`. On
-/// Windows, what is not allowed in a name is written as `%` and its code.
+/// Windows and macOS, what is not allowed in a name is written as `%` and its code.
 pub struct LocalNames {
     root: PathBuf,
     /// The number and local name of each entry, by the number of its directory and its name there.
@@ -116,6 +116,8 @@ impl LocalNames {
     fn new_name(&mut self, parent: usize, directory: &Path, part: &OsStr) -> OsString {
         let mut name: OsString = if self.is_windows {
             escape_for_windows(&part.to_string_lossy()).into()
+        } else if IS_MACOS {
+            escape_for_macos(part.as_encoded_bytes()).into()
         } else {
             part.to_owned()
         };
@@ -127,6 +129,16 @@ impl LocalNames {
         }
         name
     }
+}
+
+/// APFS refuses a name that is not UTF-8.
+fn escape_for_macos(name: &[u8]) -> String {
+    let mut escaped = String::new();
+    for chunk in name.utf8_chunks() {
+        escaped.push_str(chunk.valid());
+        escaped.extend(chunk.invalid().iter().map(|byte| format!("%{byte:02X}")));
+    }
+    escaped
 }
 
 fn escape_for_windows(name: &str) -> String {
@@ -197,6 +209,12 @@ mod tests {
         ] {
             assert_eq!(escape_for_windows(name), expected);
         }
+    }
+
+    #[test]
+    fn bytes_that_macos_refuses_are_escaped() {
+        assert_eq!(escape_for_macos(b"caf\xe9.log"), "caf%E9.log");
+        assert_eq!(escape_for_macos("café: 5%".as_bytes()), "café: 5%");
     }
 
     #[test]

@@ -54,11 +54,8 @@ impl Scratch {
     /// An empty one in which sockets can be made whose names have at most `longest` bytes. Where
     /// `.kitchen` is too deep for that, it is where paths are short.
     pub fn for_sockets(kitchen_dir: &Path, longest: usize) -> Result<Self> {
-        // `/`, six letters with a word of four before them, `/`.
-        const OWN: usize = 12;
         Self::made(kitchen_dir, |held| {
-            let below = held.directory().as_os_str().len();
-            if below + OWN + longest <= LONGEST_SOCKET && is_plain(held.directory()) {
+            if fits_socket(held.directory(), longest) && is_plain(held.directory()) {
                 os::private_tempdir(held.directory(), ".tmp")
             } else {
                 held.elsewhere(&short_places())
@@ -91,6 +88,24 @@ impl Scratch {
     pub fn path(&self) -> &Path {
         self.directory.path()
     }
+}
+
+/// Like [`Scratch::for_sockets`], for a process that knows no project. It stays if the process is killed.
+pub fn create_socket_directory(longest: usize) -> std::io::Result<tempfile::TempDir> {
+    let usual = std::env::temp_dir();
+    let place = if fits_socket(&usual, longest) {
+        usual
+    } else {
+        os::short_temp_dir()
+    };
+    os::private_tempdir(&place, ".tmp")
+}
+
+/// Whether a temporary directory in `parent` has room for a socket whose name has `longest` bytes.
+fn fits_socket(parent: &Path, longest: usize) -> bool {
+    // `/`, six letters with a word of four before them, `/`.
+    const OWN: usize = 12;
+    parent.as_os_str().len() + OWN + longest <= LONGEST_SOCKET
 }
 
 /// Whether no tool takes a part of the path for a separator, a quote or a blank.

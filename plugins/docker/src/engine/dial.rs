@@ -20,7 +20,8 @@ pub async fn dial(address: &str, endpoint: &Endpoint) -> io::Result<Box<dyn Port
         return Ok(Box::new(socket::connect(Path::new(path)).await?));
     };
     let stream = TcpStream::connect(server).await?;
-    stream.set_nodelay(true)?;
+    // If the server has already reset the connection, macOS says "Invalid argument", which hides that.
+    let _ = stream.set_nodelay(true);
     let Some((certificates, host)) = endpoint.certificates.as_ref().zip(endpoint.remote_host())
     else {
         return Ok(Box::new(stream));

@@ -228,7 +228,8 @@ pub fn excerpt(body: &[u8]) -> String {
 
 async fn dial(url: &Uri) -> Result<TcpStream> {
     let stream = TcpStream::connect(server(url)).await?;
-    stream.set_nodelay(true)?;
+    // If the server has already reset the connection, macOS says "Invalid argument", which hides that.
+    let _ = stream.set_nodelay(true);
     Ok(stream)
 }
 

@@ -161,6 +161,8 @@ impl Drop for Raw {
 /// this process; its end when process `child` has ended.
 fn watch(child: u32) -> io::Result<UnixStream> {
     let (ours, theirs) = UnixStream::pair()?;
+    // For `hang_up`. macOS refuses options once the other end is closed.
+    ours.set_read_timeout(Some(PATIENCE))?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
@@ -311,7 +313,6 @@ fn hang_up(child: &mut Child, mut events: &UnixStream) -> io::Result<()> {
         // The child leads a session, and may be a wrapper of the real client.
         let _ = kill_process_group(process, Signal::HUP);
     }
-    events.set_read_timeout(Some(PATIENCE))?;
     let deadline = Instant::now() + PATIENCE;
     // Other signals may come meanwhile; the end of the stream is that of the shell.
     while Instant::now() < deadline {

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, IsTerminal, stdin};
+use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rustix::fs::{FileType, fstat};
@@ -127,11 +128,17 @@ fn is_hangup_ignored() -> bool {
 /// Each write to a closed terminal fails, which must not keep a command from its cleanup and its reports.
 fn discard_terminal_output() -> io::Result<()> {
     let null = File::options().write(true).open("/dev/null")?;
-    if tcgetattr(io::stdout()).err() == Some(Errno::IO) {
+    if is_closed(io::stdout()) {
         dup2_stdout(&null)?;
     }
-    if tcgetattr(io::stderr()).err() == Some(Errno::IO) {
+    if is_closed(io::stderr()) {
         dup2_stderr(&null)?;
     }
     Ok(())
+}
+
+/// Only a write tells: on macOS, a closed terminal still has its settings, and later seems to be no terminal.
+fn is_closed(stream: impl AsFd) -> bool {
+    let written = rustix::io::write(stream, &[]);
+    !matches!(written, Ok(_) | Err(Errno::AGAIN | Errno::INTR))
 }

@@ -247,9 +247,25 @@ fn is_special(path: &Path) -> bool {
 }
 
 pub fn is_system(path: &Path) -> bool {
+    // On a Mac, /var is a link to /private/var.
+    if let Ok(rest) = path.strip_prefix("/private/var") {
+        return is_system(&Path::new("/var").join(rest));
+    }
     let is_data = path
         .parent()
         .is_some_and(|it| it.starts_with("/dev/shm") || it.starts_with("/var/lib/docker/volumes"));
     SYSTEM_DIRECTORIES.iter().any(|it| path == Path::new(it))
         || (!is_data && SYSTEM_TREES.iter().any(|it| path.starts_with(it)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directories_of_the_system_are_known_by_their_real_paths_on_a_mac() {
+        assert!(is_system(Path::new("/private/var/run")));
+        assert!(is_system(Path::new("/private/var/lib/docker/containers")));
+        assert!(!is_system(Path::new("/private/var/folders/project")));
+    }
 }
