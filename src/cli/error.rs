@@ -45,12 +45,12 @@ impl CliError {
         message: impl Into<String>,
         hints: impl IntoIterator<Item = H>,
     ) -> Self {
+        let message = wording::without_os_codes(&message.into()).into_owned();
+        let mut hints: Vec<String> = hints.into_iter().map(Into::into).collect();
+        hints.extend(advise_on_open_files(&message));
         Self {
             exit,
-            what: Some(Box::new(Message {
-                message: wording::without_os_codes(&message.into()).into_owned(),
-                hints: hints.into_iter().map(Into::into).collect(),
-            })),
+            what: Some(Box::new(Message { message, hints })),
         }
     }
 
@@ -177,6 +177,20 @@ impl From<Unknown> for CliError {
     fn from(unknown: Unknown) -> Self {
         Self::new(Exit::Config, unknown.to_string(), [unknown.hint()])
     }
+}
+
+/// What to do if `message` says that the kitchen has run out of files. Any call of any library can fail so, and
+/// only the text arrives here.
+pub fn advise_on_open_files(message: &str) -> Option<String> {
+    // The second text is musl's. ENFILE, "Too many open files in system", has another limit.
+    let has_run_out = ["Too many open files", "No file descriptors available"]
+        .iter()
+        .any(|text| message.contains(text) && !message.contains("files in system"));
+    let limit = banquet_system::os::open_files_limit().filter(|_| has_run_out)?;
+    Some(format!(
+        "The kitchen's limit of open files is {limit}. Raise it with `ulimit -n`, or if that is refused, with \
+         `launchctl limit maxfiles` on a Mac, `nofile` in /etc/security/limits.conf, or `--ulimit nofile` of a container."
+    ))
 }
 
 /// An error of a plugin, about `whom`.

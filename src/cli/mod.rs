@@ -44,6 +44,7 @@ use crate::report::formats::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    banquet_system::os::raise_open_files_limit();
     terminal::streams::prepare();
     completion::answer(Arguments::command);
     let exit = call(arguments);

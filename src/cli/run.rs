@@ -11,13 +11,13 @@ use banquet_core::config::Report as Settings;
 use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{self, Command, Plan};
 use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
-use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary};
+use banquet_core::run::{Cause, Control, Options, Outcome, RunHandle, Stop, SubjectSummary};
 use banquet_core::state::unique_id;
 use banquet_sdk::names::RunId;
 use futures::FutureExt;
 
 use crate::cli::args::{self, Act, Common, Pace, Test};
-use crate::cli::error::{CliError, refuse};
+use crate::cli::error::{CliError, advise_on_open_files, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
@@ -252,6 +252,18 @@ impl Run {
         let renderer = show::show(self.report, self.out, runtime.handle().clone(), events);
         let summary = runtime.block_on_with_signals(run, &stop);
         let cause = renderer.join().unwrap_or(Some(Cause::Internal));
+        let advice = summary
+            .subjects
+            .iter()
+            .find_map(|subject| match &subject.outcome {
+                Outcome::Failed(failure) if failure.cause == Cause::Infrastructure => {
+                    advise_on_open_files(&failure.message)
+                }
+                _ => None,
+            });
+        if let Some(advice) = advice {
+            mask::note(&format!("$$$$$$ {advice}"));
+        }
         Ok((cause.map_or(Exit::Success, Exit::from), summary.subjects))
     }
 }

@@ -121,6 +121,7 @@ impl Plugins {
             );
             return ExitCode::from(2);
         }
+        banquet_system::os::raise_open_files_limit();
         match self.serve() {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {

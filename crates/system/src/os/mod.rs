@@ -32,7 +32,7 @@ pub use unix::namespace::enter_new_network_namespace;
 #[cfg(target_os = "linux")]
 pub(crate) use unix::redirect::with_redirections;
 #[cfg(unix)]
-pub use unix::{files::*, identity::*, process::*, socket, terminal};
+pub use unix::{files::*, identity::*, open_files::*, process::*, socket, terminal};
 #[cfg(windows)]
 pub use windows::{files::*, identity::*, process::*, socket, terminal};
 
@@ -76,7 +76,7 @@ pub(crate) fn with_redirections<T>(
     _: ports::Redirections,
     _: impl FnOnce() -> std::io::Result<T>,
 ) -> std::io::Result<T> {
-    Err(std::io::Error::other("only Linux can redirect its ports"))
+    Err(std::io::Error::other("only Linux can redirect ports"))
 }
 
 #[cfg(not(target_os = "linux"))]

@@ -10,7 +10,6 @@ use banquet_system::files::remove_if_exists;
 use banquet_system::tasks;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::UnixListener;
 use tokio::sync::mpsc::{self, Sender};
 
@@ -57,10 +56,8 @@ struct Server {
 
 /// Runs the switch in the current directory, until it is killed or the directory is removed.
 pub fn serve() -> io::Result<()> {
-    // Each member and each request of a heartbeat takes files. The old limit is enough for most.
-    let limit = getrlimit(Resource::Nofile);
-    let current = Some(limit.maximum.unwrap_or(u64::MAX).min(10_240));
-    let _ = setrlimit(Resource::Nofile, Rlimit { current, ..limit });
+    // Each member and each request of a heartbeat takes files.
+    banquet_system::os::raise_open_files_limit();
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(run())
 }

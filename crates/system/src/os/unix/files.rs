@@ -181,8 +181,3 @@ pub fn is_remote(directory: &Path) -> bool {
 pub fn is_remote(directory: &Path) -> bool {
     rustix::fs::statfs(directory).is_ok_and(|it| it.f_flags & libc::MNT_LOCAL.cast_unsigned() == 0)
 }
-
-/// How many files this process may have open. `None` means no limit.
-pub fn open_files_limit() -> Option<u64> {
-    rustix::process::getrlimit(rustix::process::Resource::Nofile).current
-}

@@ -5,6 +5,7 @@ mod guard;
 pub mod identity;
 #[cfg(target_os = "linux")]
 pub mod namespace;
+pub mod open_files;
 pub mod process;
 mod process_table;
 mod pty;

@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_p
 use tokio::process::{Child, Command};
 
 pub use super::guard::Guarded;
+use super::open_files::restore_limit;
 use super::process_table::SOURCE;
 use crate::process::Ends;
 
@@ -53,6 +54,7 @@ pub fn is_executable(file: &Path) -> bool {
 /// Starts `command` so that it ends if this process is killed. If the guard is dropped first,
 /// processes that the command has left behind keep running.
 pub fn start(mut command: Command, ends: Ends) -> io::Result<(Box<dyn ChildWrapper>, Guarded)> {
+    restore_limit(&mut command);
     let guarded = Guarded::new(&mut command, ends);
     let mut wrap = CommandWrap::from(command);
     wrap.wrap(KillOnDrop).wrap(ProcessGroup::leader());
@@ -61,6 +63,7 @@ pub fn start(mut command: Command, ends: Ends) -> io::Result<(Box<dyn ChildWrapp
 
 /// Starts a command that leaves no process behind. It ends if this process is killed.
 pub fn spawn(mut command: Command) -> io::Result<(Child, Guarded)> {
+    restore_limit(&mut command);
     let guarded = Guarded::new(&mut command, Ends::Family);
     command.kill_on_drop(true).process_group(0);
     Ok((command.spawn()?, guarded))

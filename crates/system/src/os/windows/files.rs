@@ -214,3 +214,6 @@ pub fn is_remote(directory: &Path) -> bool {
 pub fn open_files_limit() -> Option<u64> {
     None
 }
+
+/// Does nothing, because Windows has no such limit.
+pub fn raise_open_files_limit() {}

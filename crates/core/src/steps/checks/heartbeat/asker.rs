@@ -54,6 +54,8 @@ pub fn asker_main(mut arguments: impl Iterator<Item = OsString>) -> Option<io::R
 }
 
 fn ask() -> io::Result<()> {
+    // Each question that waits for its answer has a connection.
+    banquet_system::os::raise_open_files_limit();
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     let task: Task = serde_json::from_str(&line)?;
