@@ -38,6 +38,48 @@ fn port_follows_the_service_and_refuses_while_it_is_dead() {
     }
 }
 
+/// `project` on a stand-in for the sockets of macOS, without a route to its containers.
+fn with_rules_of_macos(project: Project) -> Project {
+    let setup = "ip address add 192.0.2.1/32 dev lo
+        [ -e macos.so ] || gcc -shared -fPIC -o macos.so macos.c
+        export MACOS_SOCKETS=$(mktemp -d -p $PWD) LD_PRELOAD=$PWD/macos.so";
+    without_route(
+        project.file("macos.c", include_str!("macos_sockets.c")),
+        setup,
+    )
+}
+
+#[needs("compose", "curl", "gcc")]
+#[test]
+fn ports_open_and_refuse_by_the_rules_of_macos() {
+    let steps = "{step: run, command: './ask && curl -fsS $KITCHEN_WEB_PORT_80/hostname'}
+    {step: run, command: 'curl -fsS 192.0.2.1:HOST_PORT/hostname', expect_failure: true}
+    kill web
+    {step: run, command: 'for address in 127.0.0.1:HOST_PORT $KITCHEN_WEB_PORT_80; do (curl -v $address 2>&1 || :) | grep refused; done'}
+    start web
+    {step: run, command: ./ask}";
+    for port in [8080, 80] {
+        with_rules_of_macos(with_web("", port, steps))
+            .kitchen("test")
+            .succeeds();
+    }
+}
+
+#[needs("compose", "curl")]
+#[test]
+fn range_of_ports_needs_only_a_high_hard_limit_of_open_files() {
+    let services = "services: {web: {<<: *base, command: httpd -f -h /etc -p 8000, ports: ['8000-8099:8000-8099'],
+  healthcheck: {test: wget -qO- 127.0.0.1:8000/hostname, interval: 300ms}}}";
+    let steps =
+        "{step: run, command: 'curl -fsS localhost:8000/hostname && test $(ulimit -Sn) = 256'}";
+    let project = |limit| without_route(with_keys("", services, steps), limit);
+    project("ulimit -Sn 256").kitchen("test").succeeds();
+    project("ulimit -n 256")
+        .kitchen("test")
+        .exits(20)
+        .complains("limit of open files is 256");
+}
+
 #[needs("compose")]
 #[test]
 fn container_of_a_command_cannot_have_a_port_of_the_copy() {

@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use banquet_system::process::check_redirection;
 use futures::future::join_all;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -103,6 +104,12 @@ impl<'a> Copies<'a> {
         }
         self.capacity.replace(capacity);
         if self.limit() == 1 || self.shared.stack.host_ports().next().is_none() {
+            return Ok(());
+        }
+        if let Err(reason) = check_redirection() {
+            self.shared
+                .note(format!("The experiments run in turn, because {reason}."));
+            self.limit.set(1);
             return Ok(());
         }
         // Nothing listens on the real ports from now on, so a command that gets past the redirection fails.

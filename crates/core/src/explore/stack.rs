@@ -321,7 +321,9 @@ impl Stack {
             .flat_map(|service| &service.ports);
         ports.any(|port| {
             let range = port.host_ports.as_ref();
-            range.is_some_and(|range| port.is_udp || is_privileged(*range.start()))
+            range.is_some_and(|range| {
+                port.is_udp || is_privileged(port.host_address, *range.start())
+            })
         })
     }
 

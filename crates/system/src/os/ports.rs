@@ -1,14 +1,20 @@
-//! The ports of the workstation: who has them, and a lock by which runs take turns.
+//! The ports of the workstation: who has them, how a run keeps one, and a lock by which runs take turns.
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
-use std::time::Duration;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, UdpSocket};
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use tokio::net::TcpSocket;
+use socket2::{Domain, Socket, Type};
+use tokio::net::TcpListener;
+
+use super::IS_WINDOWS;
 
 const CONNECT_LIMIT: Duration = Duration::from_millis(100);
+/// The kernel alone makes the connection of a reservation, so only a firewall lets this time pass.
+const RESERVATION_LIMIT: Duration = Duration::from_secs(2);
+const BACKLOG: i32 = 1024;
 const FIRST_UNPRIVILEGED: u16 = 1024;
 
 /// Shows other runs of the kitchen that this one uses a port. It ends with the process.
@@ -37,8 +43,10 @@ impl PortLock {
     /// None if another run of this user has it.
     #[cfg(not(target_os = "linux"))]
     pub fn try_take(port: u16) -> io::Result<Option<Self>> {
-        let path = std::env::temp_dir().join(format!("banquet-port-{port}.lock"));
-        let file = std::fs::File::options()
+        // On a Mac, `TMPDIR` can differ between two shells of one user.
+        let name = format!("banquet-{}-port-{port}.lock", super::user_id());
+        let path = super::short_temp_dir().join(name);
+        let file = super::open_without_following(&mut std::fs::File::options())
             .create(true)
             .truncate(false)
             .write(true)
@@ -89,23 +97,120 @@ fn is_own_address(address: IpAddr) -> bool {
     interfaces.iter().any(|interface| interface.ip() == address)
 }
 
-/// A socket that does not listen yet. Other such sockets can have the same address.
-pub fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = if address.is_ipv4() {
-        TcpSocket::new_v4()?
-    } else {
-        TcpSocket::new_v6()?
+/// Keeps a loopback port from being chosen for another socket. The port refuses clients while it has no listener.
+///
+/// It is an idle connection from that port. A socket that is only bound would do on Linux, but macOS refuses a
+/// listener beside it, and lets clients wait for an answer.
+pub struct Reservation {
+    address: SocketAddr,
+    _ends: (Socket, TcpStream),
+}
+
+impl Reservation {
+    /// With the port 0, the system chooses one.
+    pub fn take(address: SocketAddr) -> io::Result<Self> {
+        let near = bind(address)?;
+        // Otherwise, the port would stay in TIME_WAIT after the run.
+        near.set_linger(Some(Duration::ZERO))?;
+        let listener = std::net::TcpListener::bind((address.ip(), 0))?;
+        near.connect_timeout(&listener.local_addr()?.into(), RESERVATION_LIMIT)?;
+        let address = near.local_addr()?.as_socket();
+        let address = address.ok_or(io::ErrorKind::AddrNotAvailable)?;
+        Ok(Self {
+            address,
+            _ends: (near, accept_from(&listener, address)?),
+        })
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Opens the port until the result is dropped.
+    pub fn listen(&self) -> io::Result<Listener> {
+        let socket = bind(self.address)?;
+        socket.listen(BACKLOG)?;
+        socket.set_nonblocking(true)?;
+        let listener = TcpListener::from_std(socket.into())?;
+        Ok(Listener {
+            is_on_all_interfaces: listener.local_addr()?.ip().is_unspecified(),
+            listener,
+        })
+    }
+}
+
+/// On macOS, a connection can reach the listener a moment after `connect` has returned.
+fn accept_from(listener: &std::net::TcpListener, client: SocketAddr) -> io::Result<TcpStream> {
+    let deadline = Instant::now() + RESERVATION_LIMIT;
+    listener.set_nonblocking(true)?;
+    loop {
+        match listener.accept() {
+            Ok((stream, peer)) if peer == client => return Ok(stream),
+            Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
+            _ if Instant::now() >= deadline => return Err(io::ErrorKind::TimedOut.into()),
+            _ => std::thread::sleep(Duration::from_millis(1)),
+        }
+    }
+}
+
+/// The open port of a [`Reservation`]. It serves only the workstation.
+pub struct Listener {
+    listener: TcpListener,
+    is_on_all_interfaces: bool,
+}
+
+impl Listener {
+    /// Waits for a client. No client is lost if the future is dropped.
+    pub async fn accept(&self) -> io::Result<tokio::net::TcpStream> {
+        loop {
+            let (client, peer) = self.listener.accept().await?;
+            if !self.is_on_all_interfaces || peer.ip().is_loopback() {
+                return Ok(client);
+            }
+            let _ = client.set_zero_linger();
+        }
+    }
+}
+
+/// A TCP socket that can get the connections to `address`.
+///
+/// macOS gives an ordinary user a port below 1024 only on all interfaces at once.
+fn bind(address: SocketAddr) -> io::Result<Socket> {
+    let everywhere = match address.ip() {
+        IpAddr::V4(Ipv4Addr::LOCALHOST) => Some(IpAddr::from(Ipv4Addr::UNSPECIFIED)),
+        IpAddr::V6(Ipv6Addr::LOCALHOST) => Some(IpAddr::from(Ipv6Addr::UNSPECIFIED)),
+        _ => None,
     };
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
+    let bound = bind_exactly(address);
+    // On Windows, that error means that another program has the port.
+    if let Some(everywhere) = everywhere
+        && bound.as_ref().is_err_and(is_denied)
+        && !IS_WINDOWS
+    {
+        return bind_exactly(SocketAddr::new(everywhere, address.port()));
+    }
+    bound
+}
+
+fn bind_exactly(address: SocketAddr) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    if address.is_ipv6() {
+        socket.set_only_v6(true)?;
+    }
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())?;
     Ok(socket)
 }
 
-/// Whether this process lacks the right to listen on `port`.
-pub fn is_privileged(port: u16) -> bool {
-    port < FIRST_UNPRIVILEGED
-        && bind((Ipv4Addr::LOCALHOST, port).into())
-            .is_err_and(|it| it.kind() == io::ErrorKind::PermissionDenied)
+fn is_denied(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::PermissionDenied
+}
+
+/// Whether this process lacks the right to listen on `port` of `host`, or without one, of `localhost`.
+pub fn is_privileged(host: Option<IpAddr>, port: u16) -> bool {
+    let host = host.filter(IpAddr::is_loopback);
+    let address = SocketAddr::new(host.unwrap_or(Ipv4Addr::LOCALHOST.into()), port);
+    port < FIRST_UNPRIVILEGED && bind(address).as_ref().is_err_and(is_denied)
 }
 
 /// Whether a program serves `address`.
@@ -132,6 +237,36 @@ mod tests {
         assert_eq!(find("0.0.0.0:80"), Some(4711));
         assert_eq!(find("127.0.0.1:81"), None);
         assert_eq!(find("198.51.100.7:80"), None);
+    }
+
+    #[tokio::test]
+    async fn reserved_port_refuses_clients_while_it_has_no_listener() {
+        let reservation = Reservation::take("127.0.0.1:0".parse().unwrap()).unwrap();
+        let connect = || tokio::net::TcpStream::connect(reservation.address());
+        let test = async {
+            for _ in 0..2 {
+                // A process that another test is starting has a copy of the listener for a moment.
+                while connect().await.is_ok() {}
+                let refusal = connect().await.unwrap_err();
+                assert_eq!(refusal.kind(), io::ErrorKind::ConnectionRefused);
+                let listener = reservation.listen().unwrap();
+                let client = connect().await.unwrap();
+                let accepted = listener.accept().await.unwrap();
+                assert_eq!(accepted.peer_addr().unwrap(), client.local_addr().unwrap());
+            }
+        };
+        let limit = Duration::from_secs(60);
+        tokio::time::timeout(limit, test).await.unwrap();
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn reserved_port_is_in_use_for_other_sockets() {
+        let reservation = Reservation::take("127.0.0.1:0".parse().unwrap()).unwrap();
+        let other = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        let refusal = other.bind(&reservation.address().into()).unwrap_err();
+        assert_eq!(refusal.kind(), io::ErrorKind::AddrInUse);
+        assert!(!is_served(reservation.address(), false));
     }
 
     #[test]

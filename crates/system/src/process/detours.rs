@@ -36,9 +36,9 @@ pub fn apply_engine_detour(
     }
 }
 
-/// Whether this system lets this process redirect connections. A filter that it has inherited forbids that.
-pub fn can_redirect() -> bool {
-    os::with_redirections(Redirections::default(), || Ok(())).is_ok()
+/// Fails with the reason if this process cannot redirect connections.
+pub fn check_redirection() -> io::Result<()> {
+    os::with_redirections(Redirections::default(), || Ok(()))
 }
 
 /// Calls `start` with the detours in the variables of `command`.

@@ -15,7 +15,7 @@ use std::process::{ExitStatus as StdExitStatus, Stdio};
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
-pub use detours::{ENGINE_DETOUR, apply_engine_detour, can_redirect};
+pub use detours::{ENGINE_DETOUR, apply_engine_detour, check_redirection};
 pub use ends::{Ends, kill_group};
 pub use output::{Collect, LineSplitter, LineWriter, MAX_LINE, forward};
 pub use start::{Bond, PATH_PREFIX, Started, path, spawn, start};

@@ -34,7 +34,11 @@ pub fn list_ports(outline: &Outline, publishes: bool) -> Vec<ServicePort> {
                 }
             }
             port.publisher = match port.host.first().filter(|_| publishes) {
-                Some(address) if port.is_udp || is_privileged(address.port()) => Publisher::Driver,
+                Some(address)
+                    if port.is_udp || is_privileged(Some(address.ip()), address.port()) =>
+                {
+                    Publisher::Driver
+                }
                 Some(_) => Publisher::Kitchen,
                 None => Publisher::Nobody,
             };

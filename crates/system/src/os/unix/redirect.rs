@@ -11,6 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::os::unix::fs::FileExt;
 
+use banquet_sdk::wording::without_os_codes;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
@@ -41,9 +42,7 @@ pub fn with_redirections<T: Send>(
                 .map(|listener| supervise(&listener, &redirections))
         })?;
     let filtered = move || {
-        let listener = install_filter().map_err(|error| {
-            io::Error::other(format!("redirect its ports with seccomp: {error}"))
-        })?;
+        let listener = install_filter().map_err(|error| explain_refusal(&error))?;
         sender.send(listener).map_err(io::Error::other)?;
         start()
     };
@@ -52,6 +51,19 @@ pub fn with_redirections<T: Send>(
         thread
             .join()
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
+}
+
+/// A process can have only one filter with a listener, and `/init` of WSL uses one to learn of each `bind`.
+fn explain_refusal(error: &io::Error) -> io::Error {
+    io::Error::other(if error.kind() == io::ErrorKind::ResourceBusy {
+        "another program already uses seccomp to intercept the kitchen's system calls, as WSL does with `networkingMode=mirrored`".into()
+    } else {
+        let error = error.to_string();
+        format!(
+            "the redirection of ports needs the listener of seccomp: {}",
+            without_os_codes(&error)
+        )
     })
 }
 
@@ -248,6 +260,15 @@ mod tests {
             write_address(std::process::id(), pointer, address).unwrap();
             assert_eq!(read_address(std::process::id(), pointer, 28), Some(address));
         }
+    }
+
+    /// The outer filter is a stand-in for that of WSL.
+    #[banquet_test_kit::needs("sandbox")]
+    #[test]
+    fn second_listener_is_refused_with_its_likely_cause() {
+        let nested = with_redirections(Redirections::default(), crate::process::check_redirection);
+        let message = nested.unwrap_err().to_string();
+        assert!(message.contains("WSL"), "{message}");
     }
 
     // A machine that can run sandboxes has a kernel with the listener of seccomp.

@@ -1,7 +1,7 @@
 //! One port on the workstation's loopback that leads to one port of a member.
 //!
 //! A listener accepts before it can know whether the member does, so `nc -z` would always pass.
-//! The port therefore stays bound for the whole run, but listens only while probes reach the member.
+//! The port therefore is reserved for the whole run, but listens only while probes reach the member.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -12,11 +12,11 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_sdk::PortStream;
-use banquet_system::os::ports;
+use banquet_system::os::ports::{Listener, Reservation};
 use futures::StreamExt;
 use futures::future::select_all;
 use futures::stream::FuturesUnordered;
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::net::TcpStream;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -31,7 +31,6 @@ const TICK: Duration = Duration::from_millis(100);
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
 /// The pause between probes of a closed port between commands, for processes that a command left.
 const IDLE_PAUSE: Duration = Duration::from_secs(1);
-const BACKLOG: u32 = 1024;
 
 /// The member's side of a forward.
 #[async_trait]
@@ -51,8 +50,7 @@ pub(super) trait Upstream: Sync {
 
 pub(in crate::run) struct Forward {
     pub address: SocketAddr,
-    /// Bound and never listening. They keep the port while there is no listener.
-    reservations: Vec<TcpSocket>,
+    reservations: Vec<Reservation>,
     /// Whether an open port is probed only on demand. Servers log empty connections, and some ban
     /// their client.
     pub(super) is_quiet: bool,
@@ -107,11 +105,13 @@ impl Forward {
 
     /// Only the first address is required, because the workstation may lack IPv6.
     pub(super) fn bind_to(addresses: &[SocketAddr]) -> io::Result<Self> {
-        let mut sockets = addresses.iter().map(|it| ports::bind(*it));
-        let first = sockets.next().ok_or(io::ErrorKind::AddrNotAvailable)??;
+        let mut reservations = addresses.iter().copied().map(Reservation::take);
+        let first = reservations
+            .next()
+            .ok_or(io::ErrorKind::AddrNotAvailable)??;
         Ok(Self {
-            address: first.local_addr()?,
-            reservations: [first].into_iter().chain(sockets.flatten()).collect(),
+            address: first.address(),
+            reservations: [first].into_iter().chain(reservations.flatten()).collect(),
             is_quiet: false,
             users: AtomicUsize::new(0),
             probe_requested: Notify::new(),
@@ -189,7 +189,7 @@ impl Forward {
     fn apply_probe(
         &self,
         result: Result<(), DialError>,
-        listener: &mut Option<Vec<TcpListener>>,
+        listener: &mut Option<Vec<Listener>>,
     ) -> Option<Failure> {
         let broken = match result {
             Ok(()) => None,
@@ -200,12 +200,7 @@ impl Forward {
             }
         };
         if listener.is_none() {
-            match self
-                .reservations
-                .iter()
-                .map(|it| ports::bind(it.local_addr()?)?.listen(BACKLOG))
-                .collect()
-            {
+            match self.reservations.iter().map(Reservation::listen).collect() {
                 Ok(opened) => *listener = Some(opened),
                 Err(error) => self.record_failure(error.into()),
             }
@@ -245,14 +240,12 @@ impl Forward {
     }
 }
 
-async fn accept(listeners: Option<&[TcpListener]>) -> io::Result<TcpStream> {
-    match listeners {
-        Some(listeners) => Ok(select_all(listeners.iter().map(|it| Box::pin(it.accept())))
-            .await
-            .0?
-            .0),
-        None => std::future::pending().await,
-    }
+async fn accept(listeners: Option<&[Listener]>) -> io::Result<TcpStream> {
+    let Some(listeners) = listeners else {
+        return std::future::pending().await;
+    };
+    let accepting = listeners.iter().map(|listener| Box::pin(listener.accept()));
+    select_all(accepting).await.0
 }
 
 async fn copy(mut client: TcpStream, mut member: Box<dyn PortStream>) {

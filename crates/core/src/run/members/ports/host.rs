@@ -4,14 +4,15 @@
 //! impossible, it waits for another run that has them, and fails for any other program.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::net::SocketAddr;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use banquet_network::sockets::{find_listener, list_connections};
 use banquet_sdk::Error;
 use banquet_sdk::project_copy::{Publisher, ServicePort};
 use banquet_system::os::ports::{PortLock, is_served};
-use banquet_system::process::can_redirect;
+use banquet_system::process::check_redirection;
 use banquet_system::tasks::spawn_blocking;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep, timeout};
@@ -108,13 +109,13 @@ async fn choose_way(job: &Job<'_>) -> Result<HostPorts, Failure> {
     redirect(job, &wanted, servers)
 }
 
-fn find_obstacle(job: &Job<'_>, wanted: &[&ServicePort]) -> Option<&'static str> {
+fn find_obstacle(job: &Job<'_>, wanted: &[&ServicePort]) -> Option<String> {
     if wanted.iter().any(|port| port.is_udp) {
-        Some("the file has a host port for UDP")
-    } else if !can_redirect() {
-        Some("that needs Linux with the listener of seccomp")
+        Some("the file has a host port for UDP".into())
+    } else if let Err(error) = check_redirection() {
+        Some(error.to_string())
     } else {
-        find_obstacle_to_redirection(job, &list_local_commands(job))
+        find_obstacle_to_redirection(job, &list_local_commands(job)).map(String::from)
     }
 }
 
@@ -179,12 +180,23 @@ fn take(
         .iter()
         .filter(|port| port.publisher == Publisher::Kitchen)
     {
-        let forward = Forward::bind_to(&port.host)
-            .map_err(|error| Error::from(error).while_doing(format!("open {}", describe(port))))?;
+        let forward = Forward::bind_to(&port.host).map_err(|error| explain_refusal(port, error))?;
         job.ports
             .add_host_forward((port.suite.clone(), port.port), forward);
     }
     Ok(HostPorts::Taken { _locks: locks })
+}
+
+fn explain_refusal(port: &ServicePort, error: io::Error) -> Error {
+    let host = port.host[0].ip();
+    let is_unknown = error.kind() == io::ErrorKind::AddrNotAvailable && host.is_ipv4();
+    let error = Error::from(error).while_doing(format!("open {}", describe(port)));
+    if is_unknown && host != Ipv4Addr::LOCALHOST {
+        return error.hint(format!(
+            "A Mac has no loopback address {host}, unless you run `sudo ifconfig lo0 alias {host}`."
+        ));
+    }
+    error
 }
 
 fn describe(port: &ServicePort) -> String {
