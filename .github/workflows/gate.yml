@@ -23,3 +23,21 @@ jobs:
           path: ~/.cache/banquet-container
           key: gate-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.ci/install.sh') }}
       - run: .github/in-debian .ci/run
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 90
+    env:
+      RUSTUP_TOOLCHAIN: 1.95.0
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cargo/registry
+            target
+          key: macos-${{ hashFiles('Cargo.lock', 'Cargo.toml') }}
+      - name: The first level of tests
+        run: tests/run

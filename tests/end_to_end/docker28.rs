@@ -1,4 +1,5 @@
 //! What differs on Docker 28 with the containerd image store and cgroup v2. `.ci/current-engine` starts one.
+#![cfg(target_os = "linux")]
 
 use std::process::Command;
 

@@ -36,6 +36,7 @@ sub print_missing {
     my @needs = @_;
     return if !@needs;
     print "\nTests that need these were ignored: @{[ join ', ', @needs ]}.\n";
+    return if $^O ne 'linux';
     print $SANDBOX_REMEDY if ( any { /sandbox/ } @needs ) && ( $ENV{BANQUET_SKIP} // '' ) !~ /sandbox|\ball\b/;
     return;
 }

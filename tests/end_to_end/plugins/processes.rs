@@ -56,7 +56,8 @@ fn is_gone(project: &Project, file: &str) {
     let id = text.lines().last().expect("an id");
     let started = Instant::now();
     let proc = format!("/proc/{id}/stat");
-    while std::fs::read_to_string(&proc).is_ok_and(|stat| !stat.contains(") Z ")) {
+    let is_zombie = || std::fs::read_to_string(&proc).is_ok_and(|stat| stat.contains(") Z "));
+    while !banquet_system::os::has_ended(id.parse().unwrap()) && !is_zombie() {
         assert!(started.elapsed() < Duration::from_secs(20), "{id} lives on");
         std::thread::sleep(Duration::from_millis(10));
     }

@@ -45,7 +45,7 @@ fn named(process: &Path, token: &str) -> Option<String> {
         .then(|| String::from_utf8_lossy(&line).replace('\0', " "))
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use std::io::Read as _;
     use std::process::{Command, Stdio};
