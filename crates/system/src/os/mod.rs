@@ -11,6 +11,7 @@ mod names;
 mod networks;
 pub mod ports;
 mod programs;
+mod redirections;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
@@ -25,6 +26,7 @@ pub(crate) use names::LocalNames;
 pub use names::{file_name_key, portable_mode, slashed, split_drive, split_paths};
 pub use networks::{Network, networks};
 pub use programs::{on_given_path, on_path};
+pub use redirections::Redirections;
 #[cfg(target_os = "linux")]
 pub(crate) use unix::namespace::cover_file;
 #[cfg(target_os = "linux")]
@@ -73,7 +75,7 @@ pub fn needs_unix(feature: &str, alternative: &str) -> Result<()> {
 
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn with_redirections<T>(
-    _: ports::Redirections,
+    _: Redirections,
     _: impl FnOnce() -> std::io::Result<T>,
 ) -> std::io::Result<T> {
     Err(std::io::Error::other("only Linux can redirect ports"))

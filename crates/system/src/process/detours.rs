@@ -10,7 +10,7 @@ use banquet_sdk::project_copy::EngineDetour;
 use serde::de::DeserializeOwned;
 use tokio::process::Command;
 
-use crate::os::{self, ports::Redirections};
+use crate::os::{self, Redirections};
 
 /// The variable with the [`EngineDetour`] of a command.
 pub const ENGINE_DETOUR: &str = "KITCHEN_ENGINE_DETOUR";

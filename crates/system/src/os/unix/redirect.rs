@@ -16,7 +16,7 @@ use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
-use crate::os::ports::Redirections;
+use crate::os::redirections::Redirections;
 
 /// `AUDIT_ARCH_*` of the kernel, which libc does not have.
 const ARCHITECTURE: Option<u32> = if cfg!(target_arch = "x86_64") {

@@ -8,7 +8,8 @@ use std::sync::{Arc, LazyLock, Mutex};
 
 use banquet_sdk::Environment;
 use banquet_sdk::project_copy::{EngineDetour, Publisher, ServicePort};
-use banquet_system::os::ports::{PortLock, Redirections};
+use banquet_system::os::Redirections;
+use banquet_system::os::ports::PortLock;
 use banquet_system::process::{ENGINE_DETOUR, PATH_PREFIX};
 use regex::{Captures, Regex};
 use serde_json::json;
