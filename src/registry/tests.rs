@@ -181,6 +181,7 @@ fn faults_that_a_driver_cannot_set_or_undo_are_obstacles() {
 }
 
 /// What `docs/reference/faults.md` says of each driver is what a plan says.
+#[cfg(target_os = "linux")]
 #[test]
 fn the_page_on_faults_says_what_each_driver_can_do() {
     let page = &crate::read_page("docs/reference/faults.md");

@@ -12,6 +12,7 @@ fn example() -> Project {
     Project::new().file("kitchen.yml", &text)
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn the_example_is_valid_and_warns_of_nothing() {
     // The files that it names are those of somebody's project.

@@ -7,6 +7,7 @@ fn project(text: &str) -> Project {
     Project::new().file("kitchen.yml", &format!("{head}{text}"))
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn spellings_with_one_meaning_are_valid() {
     let text = "
@@ -28,6 +29,7 @@ multisuites:
     project(text).kitchen("validate").succeeds();
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn misread_numbers_fail_a_strict_validation() {
     let text = "

@@ -264,7 +264,7 @@ fn one_that_takes_one_request_at_a_time_has_a_process_for_each() {
     let meets = r#"
 read -r line
 : > here.$$
-until [ "$(ls here.* | wc -l)" = 2 ]; do sleep 0.05; done
+until [ "$(ls here.* | wc -l)" -eq 2 ]; do sleep 0.05; done
 echo '{"jsonrpc": "2.0", "id": 1, "result": {"cases": [{"name": "they met", "status": "passed"}]}}'
 read -r line
 "#;

@@ -152,6 +152,7 @@ fn collected_files_are_masked_text_behind_the_token() {
 
 #[test]
 fn idle_connections_do_not_keep_a_probe_waiting() {
+    banquet_system::os::raise_open_files_limit();
     let project = super::shop("converge db");
     let server = Server::start(&project, "");
     let starts = [

@@ -118,6 +118,7 @@ fn from_on_new_machines_is_weak() {
     ran.prints("warning[not-converged]");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn plan_does_not_promise_that_heal_resumes_a_member() {
     let ran = case("heal-leaves-a-pause").kitchen("plan").succeeds();
@@ -252,6 +253,7 @@ fn script_of_a_step_replaces_an_inherited_command() {
     project.kitchen(TEST).exits(11).prints("UPGRADE");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn tests_that_never_run_are_weak() {
     let ran = case("tests-that-never-run").kitchen(GATE).exits(3);

@@ -16,13 +16,15 @@ pub struct Directory(TempDir);
 
 impl Default for Directory {
     fn default() -> Self {
-        Self(TempDir::new().expect("a temporary directory"))
+        Self::with_prefix(".tmp")
     }
 }
 
 impl Directory {
     pub fn with_prefix(prefix: &str) -> Self {
-        Self(TempDir::with_prefix(prefix).expect("a temporary directory"))
+        // The kitchen prints real paths, and on a Mac the usual one leads through a link.
+        let parent = banquet_system::os::real_path(&std::env::temp_dir()).expect("TMPDIR exists");
+        Self(TempDir::with_prefix_in(prefix, parent).expect("a temporary directory"))
     }
 
     pub fn path(&self) -> &Path {

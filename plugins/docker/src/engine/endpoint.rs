@@ -357,7 +357,7 @@ mod tests {
         programs.write_script("docker", "");
         let error = find(None, &[("PATH", programs.path().to_str().unwrap())], &[]).unwrap_err();
         assert_eq!(error.kind, banquet_sdk::ErrorKind::Machine);
-        assert!(error.hints[0].contains("dockerd"));
+        assert!(error.hints[0].starts_with("Start Docker"));
     }
 
     #[test]

@@ -529,7 +529,7 @@ mod tests {
             error.message.contains("unix:///e.sock (from DOCKER_HOST)"),
             "{error}"
         );
-        assert!(error.hints[0].contains("systemctl start docker"));
+        assert_eq!(error.hints[0], START_HINT);
         let refused = std::io::Error::from_raw_os_error(111);
         let error = explain(&endpoint(), "list", Bollard::IOError { err: refused });
         assert!(

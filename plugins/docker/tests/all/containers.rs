@@ -343,7 +343,7 @@ async fn an_engine_that_is_not_there_is_named() {
     let error = machine.create().await.unwrap_err();
     assert!(error.message.contains(&socket), "{error}");
     let findings = project.driver.doctor(&machine.cx).await.unwrap();
-    assert!(findings[0].advice.contains("Start it"), "{findings:?}");
+    assert!(findings[0].advice.starts_with("Start "), "{findings:?}");
 }
 
 mod smoke {

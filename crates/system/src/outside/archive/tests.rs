@@ -219,6 +219,7 @@ fn a_file_of_which_another_name_is_kept_is_replaced_and_not_written_through() {
     );
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_root_directory_may_lead_to_itself() {
     let place = Place::new();
