@@ -52,7 +52,7 @@ fn json_of(config: &Config) -> Json {
 fn rendered(error: &dyn miette::Diagnostic, dir: &Path) -> String {
     let mut out = String::new();
     miette::GraphicalReportHandler::new_themed(miette::GraphicalTheme::unicode_nocolor())
-        .with_width(200)
+        .with_wrap_lines(false)
         .with_links(false)
         .render_report(&mut out, error)
         .unwrap();
