@@ -35,7 +35,7 @@ fn grid_is_in_the_summary_and_in_reports() {
     let ran = project.kitchen("test --concurrency 3 --destroy=always");
     ran.exits(10)
         .prints_in_order(&lines)
-        .complains("on <server-in-acceptance-server-debian-client-fedora>");
+        .complains("> and 2 more.");
     project.kitchen("report").prints_in_order(&lines);
     project.kitchen("report -f html").prints_in_order(&[
         sentence,

@@ -125,6 +125,8 @@ fn network_faults_act_between_windows_and_linux() {
     project(&lab.0, &windows, &steps)
         .kitchen("test --gate server-debian-12-client-windows")
         .succeeds();
+    let chaos = "  - chaos: {faults: [{fault: delay client > server, by: 1s}], for: 2m}";
+    project(&lab.0, &windows, chaos).kitchen("plan").succeeds();
     project(
         &lab.0,
         &windows,

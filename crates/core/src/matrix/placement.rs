@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use super::filter::Filter;
 use super::model::platform_choice::PlatformChoice;
-use crate::matrix::steps::names::plain;
 
 #[derive(Debug, Default)]
 pub(crate) struct Placement {
@@ -75,17 +74,12 @@ impl Placement {
         self.choices.is_empty().then_some(&self.name)
     }
 
-    /// The platform of a suite or of a key. `None` for other names in a combination.
-    pub(super) fn platform_of(&self, name: &str) -> Option<&str> {
-        match self.layout.sources.get(name) {
+    /// `None` in a combination, if there is no such suite.
+    pub(super) fn platform_of(&self, suite: &str) -> Option<&str> {
+        match self.layout.sources.get(suite) {
             Some(PlatformSource::Key(index)) => Some(&self.choices[*index].platform),
             Some(PlatformSource::Fixed(platform)) => Some(platform),
-            None => {
-                let key = plain(name);
-                let choice = self.choices.iter().find(|choice| choice.key == key);
-                let platform = choice.map(|choice| choice.platform.as_str());
-                platform.or(self.single_platform())
-            }
+            None => self.single_platform(),
         }
     }
 
@@ -102,24 +96,23 @@ impl Placement {
         self.judge(filter, [suite]) == Acceptance::All
     }
 
-    /// How many of the members that `names` mean pass `filter`. Without names, or if one has no single
-    /// platform, all keys count.
+    /// How many of `suites` pass `filter`. Without any, the keys count. A name that is not a suite leaves it open.
     pub(super) fn judge<'a>(
         &self,
         filter: &Filter,
-        names: impl IntoIterator<Item = &'a str>,
+        suites: impl IntoIterator<Item = &'a str>,
     ) -> Acceptance {
         if !filter.lets_combination(&self.choices) {
             return Acceptance::None;
         }
-        let named = names.into_iter().map(|name| self.platform_of(name));
-        let platforms = match named.collect::<Option<Vec<&str>>>() {
-            Some(platforms) if !platforms.is_empty() => platforms,
-            _ => {
-                let chosen = self.choices.iter().map(|choice| &*choice.platform);
-                chosen.chain(self.single_platform()).collect()
-            }
+        let platforms = suites.into_iter().map(|suite| self.platform_of(suite));
+        let Some(mut platforms) = platforms.collect::<Option<Vec<&str>>>() else {
+            return Acceptance::Some;
         };
+        if platforms.is_empty() {
+            platforms.extend(self.choices.iter().map(|choice| &*choice.platform));
+            platforms.extend(self.single_platform());
+        }
         match platforms.iter().filter(|name| filter.lets(name)).count() {
             0 => Acceptance::None,
             count if count == platforms.len() => Acceptance::All,

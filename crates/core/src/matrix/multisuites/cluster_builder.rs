@@ -29,7 +29,7 @@ pub(super) fn add_clusters(
     suites: &[Item<'_>],
     sources: &Sources,
     problems: &mut Problems,
-) -> Vec<Span> {
+) -> IndexSet<Span> {
     let places = originals.iter().enumerate();
     let places = places.map(|(at, it)| ((it.suite.as_str(), it.platform.as_str()), at));
     let mut builder = Builder {
@@ -48,21 +48,26 @@ pub(super) fn add_clusters(
         problems,
     };
     let mut built: BTreeMap<usize, Vec<Arc<Cluster>>> = BTreeMap::new();
+    let mut idle_filters = IndexSet::new();
     for multisuite in multisuites {
         let parents = multisuite.parent.and_then(|parent| built.get(&parent));
         let clusters = builder.clusters(multisuite, parents);
         built.insert(multisuite.position, clusters);
+        let filter_uses = std::mem::take(&mut builder.filter_uses);
+        let idle = filter_uses.into_iter().filter(|(_, is_used)| !is_used);
+        // A misspelled platform has its own error.
+        if !multisuite.strange {
+            idle_filters.extend(idle.filter_map(|(mut path, _)| path.pop()));
+        }
         if let Some(problem) = builder.exceeded_limit(multisuite) {
             builder.problems.push(problem);
             break;
         }
     }
-    let filter_uses = std::mem::take(&mut builder.filter_uses).into_iter();
     matrix.clusters = built.into_values().flatten().collect();
     matrix.instances = builder.remaining_originals(!matrix.clusters.is_empty());
     add_copies(matrix, multisuites, sources, problems);
-    let idle = filter_uses.filter(|(_, is_used)| !is_used);
-    idle.map(|(span, _)| span).collect()
+    idle_filters
 }
 
 /// Adds the copies among the members to the instances, and reports names that are used twice.
@@ -141,6 +146,7 @@ struct Builder<'a> {
     copy_count: usize,
     /// The suites that are members on a combination of platforms.
     combined_suites: HashSet<&'a str>,
+    /// Of the multisuite whose clusters are being built.
     filter_uses: FilterUses,
     /// The results of `propose_platforms`, by the position of the multisuite.
     proposals: HashMap<usize, Option<String>>,
@@ -290,11 +296,8 @@ impl Builder<'_> {
         let last = multisuite.placements.last();
         cast.is_last = last.is_some_and(|last| Arc::ptr_eq(last, placement));
         let steps = Parsed::resolve_all(&multisuite.steps, &mut cast);
-        // A misspelled platform has its own error.
-        if !multisuite.strange {
-            for (span, is_used) in &cast.filter_uses {
-                *self.filter_uses.entry(*span).or_default() |= is_used;
-            }
+        for (path, is_used) in cast.filter_uses.drain(..) {
+            *self.filter_uses.entry(path).or_default() |= is_used;
         }
         // An absent member has its own error, which says why.
         if !has_all_members {

@@ -95,9 +95,10 @@ pub fn add(
         problems,
     );
     matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);
-    // A platform without a name has its own error.
-    let sound =
-        platforms.len() == config::items(&config.tree, "platforms").len() && !problems.has_error();
+    // A platform without a name has its own error. With `based_on`, only one cluster is built.
+    let sound = platforms.len() == config::items(&config.tree, "platforms").len()
+        && !problems.has_error()
+        && based_on::platform(config).is_none();
     let mut clusters: HashMap<&str, HashSet<&str>> = HashMap::new();
     for cluster in &matrix.clusters {
         let built = clusters.entry(&cluster.multisuite).or_default();
@@ -109,8 +110,7 @@ pub fn add(
             None => refusals.push(comes_to_nothing(multisuite, &names, sources)),
         }
     }
-    // With `based_on`, the other clusters are not built.
-    if sound && based_on::platform(config).is_none() {
+    if sound {
         refusals.extend(
             idle_filters
                 .into_iter()

@@ -185,6 +185,40 @@ fn filter_of_a_step_looks_at_its_members() {
 }
 
 #[test]
+fn filter_of_a_block_looks_at_the_members_of_a_role() {
+    let count_steps = |step: &str| {
+        let steps = format!("converge web, {step}");
+        let matrix = build(&multisuite("platforms: {client: [a, b]}", &steps))?;
+        let counts = matrix.clusters.iter().map(|cluster| cluster.steps.len());
+        Ok::<Vec<usize>, Problem>(counts.collect())
+    };
+    assert_eq!(
+        count_steps("{steps: [verify web], includes: [a]}").unwrap(),
+        [3, 3]
+    );
+    let message = count_steps("{step: kill any:web, includes: [b]}")
+        .unwrap_err()
+        .message;
+    assert_eq!(message, "this step is done on no platform");
+    let message = count_steps("{steps: [verify all], includes: [a]}")
+        .unwrap_err()
+        .message;
+    assert!(message.contains("whose platform"), "{message}");
+}
+
+#[test]
+fn alias_of_a_step_that_runs_nowhere_is_refused() {
+    let first = "{name: m, steps: [converge client, &only {step: verify client, includes: [b]}";
+    for rest in [
+        "]}, {name: n, includes: [a], steps: [converge client, *only ]}",
+        ", {includes: [a], steps: [converge client, *only ]}]}",
+    ] {
+        let message = build(&format!("{first}{rest}")).unwrap_err().message;
+        assert_eq!(message, "this step is done on no platform", "{rest}");
+    }
+}
+
+#[test]
 fn heir_has_the_combinations_of_its_parent() {
     let heir = "{name: more, extends: m, includes: {client: win}, steps: [converge db]}";
     let matrix = build(&format!("{heir}, {}", multisuite(BOTH, "verify client"))).unwrap();

@@ -14,8 +14,9 @@ use crate::matrix::model::options::StepGroup;
 use crate::matrix::model::step::{Step, StepNode};
 use crate::matrix::placement::Placement;
 
-/// For the place of each filter, whether it has let a step through.
-pub(in crate::matrix) type FilterUses = IndexMap<Span, bool>;
+/// For each filter, whether it has let a step through. The key has the places of the filters around it and then
+/// its own, because all aliases of a step have the place of their anchor.
+pub(in crate::matrix) type FilterUses = IndexMap<Vec<Span>, bool>;
 
 /// Who takes part in a cluster, and what is wrong with whom steps mean.
 pub(crate) struct Cast<'a> {
@@ -33,6 +34,8 @@ pub(crate) struct Cast<'a> {
     /// Whether no other cluster follows, so that this one can take the steps without copying them.
     pub(crate) is_last: bool,
     pub(in crate::matrix) filter_uses: FilterUses,
+    /// The filters around the current step.
+    pub(super) filter_path: Vec<Span>,
     /// The filters that accept only some members of a step or block that acts as a whole.
     pub(super) undecided_filters: Vec<Span>,
     /// The members that the filter of the current step leaves out.
@@ -48,6 +51,7 @@ impl<'a> Cast<'a> {
         Self {
             placement,
             filter_uses: FilterUses::new(),
+            filter_path: Vec::new(),
             undecided_filters: Vec::new(),
             left_out: HashSet::new(),
             roles,

@@ -87,16 +87,22 @@ impl Parsed {
 
     /// What there is to do in the cluster of `cast`.
     pub fn on(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
+        let Some(span) = self.filter.span else {
+            return self.resolve(cast);
+        };
+        cast.filter_path.push(span);
         let node = self.resolve(cast);
-        if let Some(span) = self.filter.span {
-            *cast.filter_uses.entry(span).or_default() |= node.is_some();
-        }
+        *cast
+            .filter_uses
+            .entry(cast.filter_path.clone())
+            .or_default() |= node.is_some();
+        cast.filter_path.pop();
         node
     }
 
     /// What its filter says in a cluster with this placement. `Some` means that it cannot decide, because
-    /// the step or block acts as a whole.
-    fn judge(&self, placement: &Placement) -> Acceptance {
+    /// the step or block acts as a whole. Without the `members`, roles and patterns have that result too.
+    fn judge(&self, placement: &Placement, members: &[&Instance]) -> Acceptance {
         let filter = &self.filter;
         if filter.span.is_none() {
             return Acceptance::All;
@@ -116,11 +122,24 @@ impl Parsed {
         }
         let mut names = Vec::new();
         self.written_names(&mut names);
-        placement.judge(filter, names.into_iter().map(|(name, _)| name))
+        let suites = names.into_iter().flat_map(|(written, _)| {
+            let name = share(written).map_or(written, |(_, name)| name);
+            if members.is_empty() || placement.platform_of(name).is_some() {
+                return vec![name];
+            }
+            // The run chooses among all members for a name such as `rest`.
+            let found = meant(name, members);
+            if found.is_empty() {
+                meant("*", members)
+            } else {
+                found
+            }
+        });
+        placement.judge(filter, suites)
     }
 
     fn resolve(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
-        match self.judge(cast.placement) {
+        match self.judge(cast.placement, &cast.members) {
             Acceptance::None => return None,
             Acceptance::Some => cast.undecided_filters.extend(self.filter.span),
             Acceptance::All => {}
@@ -215,7 +234,7 @@ impl Parsed {
         with_recruits: bool,
         into: &mut Vec<(&'a str, Span)>,
     ) {
-        if placement.is_some_and(|placement| self.judge(placement) == Acceptance::None) {
+        if placement.is_some_and(|placement| self.judge(placement, &[]) == Acceptance::None) {
             return;
         }
         let content = match &self.body {

@@ -57,6 +57,14 @@ impl Abilities<'_> {
         self.member.shell() == Shell::PowerShell
     }
 
+    /// The same member in a fault that names its own `sides`, as one of `chaos` can.
+    pub fn with_sides<'s>(&'s self, sides: &'s [Vec<String>]) -> Abilities<'s> {
+        Abilities {
+            sides: if sides.is_empty() { self.sides } else { sides },
+            ..*self
+        }
+    }
+
     /// Whether the step has sides, and the member is only on the first.
     pub fn is_sender(&self) -> bool {
         let has_member = |side: &Vec<String>| side.contains(&self.member.suite);

@@ -140,7 +140,7 @@ fn has_members(job: &Job<'_>, cluster: &str) -> bool {
 }
 
 /// Whether a state of a newer format may be of a member that the job's cluster had in an earlier
-/// configuration. Only its name is known, which ends with its platform.
+/// configuration. Only its name is known, which ends with its platform or with the cluster's name.
 fn may_have_newer_member(job: &Job<'_>) -> bool {
     let (Some(cluster), kitchen) = (&job.task.cluster, &job.run.kitchen) else {
         return false;
@@ -155,7 +155,8 @@ fn may_have_newer_member(job: &Job<'_>) -> bool {
     let newer = kitchen.project.newer_states();
     newer
         .keys()
-        .any(|name| name.ends_with(&suffix) && (is_stray || !is_configured(name)))
+        .filter(|name| name.ends_with(&suffix) || name.ends_with(&cluster.name))
+        .any(|name| is_stray || !is_configured(name))
 }
 
 /// Removes what the members shared, once none of them is left.

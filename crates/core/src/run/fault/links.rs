@@ -88,6 +88,12 @@ async fn check_coverage(
 ) -> Result<bool, Failure> {
     let faults = slice::from_ref(fault);
     let has_changed = refresh(job, &involved(job, faults), scope).await?;
+    // A fault with sides can move an earlier one from netem to receivers that cannot hold packets.
+    let mut together = link_faults(job);
+    let disturbs = fault.link_effect().is_some_and(|effect| effect.disturbs());
+    together.retain(|earlier| disturbs && disturbs_all_peers(earlier));
+    together.push(fault.clone());
+    let faults = &together;
     let network = Network::new(known_hosts(job, faults));
     let mut gaps = involved(job, faults)
         .into_iter()

@@ -443,8 +443,9 @@ mod tests {
             ..host("a", "10.0.0.1")
         };
         let network = Network::new(vec![windows, linked("b", "10.0.0.2", &[2])]);
-        let (alone, a_first, b_first): (&[&[&str]], &[&[&str]], &[&[&str]]) =
-            (&[&["a"]], &[&["a"], &["b"]], &[&["b"], &["a"]]);
+        let alone: &[&[&str]] = &[&["a"]];
+        let a_first: &[&[&str]] = &[&["a"], &["b"]];
+        let b_first: &[&[&str]] = &[&["b"], &["a"]];
         for (step, groups, are_outgoing) in [
             ("partition a > b", a_first, &[false][..]),
             ("partition b > a", b_first, &[true]),

@@ -69,6 +69,10 @@ pub(super) fn require_effect(effect: &LinkEffect, abilities: &Abilities<'_>) -> 
             .try_for_each(|need| abilities.require_link(*need));
     }
     let suite = &abilities.member.suite;
+    if !effect.sides.is_empty() && !effect.sides.iter().flatten().any(|name| name == suite) {
+        return Ok(());
+    }
+    let abilities = &abilities.with_sides(&effect.sides);
     let only_sends = match effect.peers {
         PeerSet::NameServers => return abilities.require_linux_machine(),
         PeerSet::All => true,
