@@ -38,8 +38,10 @@ fn no_input_reaches_a_log_or_a_report() {
         .kitchen("test --destroy=always --html report.html --junit junit.xml")
         .exits(10)
         .prints("404 for ****** ******")
-        .complains("started with ****** ****** ****** --requirepass ******")
         .prints_no("hidden-");
+    project
+        .kitchen("logs cache")
+        .prints("started with ****** ****** ****** --requirepass ******");
     project.kitchen("create").succeeds();
     project
         .kitchen("exec cache -c 'cat /run/secrets/*'")

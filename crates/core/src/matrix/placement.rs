@@ -32,6 +32,7 @@ pub(super) enum PlatformSource {
     Fixed(String),
 }
 
+/// How many of the platforms in question pass a filter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Acceptance {
     None,

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use banquet_system::os::file_name_key;
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexSet;
 
+use super::absences::Absences;
 use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;
 use super::membership::SuiteNames;
@@ -37,13 +38,12 @@ pub(super) fn add_clusters(
         names,
         by_place: places.collect(),
         common: common_members(originals),
-        suites: suites.iter().map(|suite| (suite.name, suite)).collect(),
+        absences: Absences::new(suites, originals, names, sources),
         owned: HashMap::new(),
         copied: HashSet::new(),
         copy_count: 0,
         combined_suites: HashSet::new(),
         filter_uses: FilterUses::new(),
-        proposals: HashMap::new(),
         sources,
         problems,
     };
@@ -139,7 +139,7 @@ struct Builder<'a> {
     by_place: HashMap<(&'a str, &'a str), usize>,
     /// The members of every cluster, by platform.
     common: HashMap<&'a str, Vec<usize>>,
-    suites: HashMap<&'a str, &'a Item<'a>>,
+    absences: Absences<'a>,
     /// The members that keep the name of their original.
     owned: HashMap<usize, Arc<Instance>>,
     copied: HashSet<usize>,
@@ -148,8 +148,6 @@ struct Builder<'a> {
     combined_suites: HashSet<&'a str>,
     /// Of the multisuite whose clusters are being built.
     filter_uses: FilterUses,
-    /// The results of `propose_platforms`, by the position of the multisuite.
-    proposals: HashMap<usize, Option<String>>,
     sources: &'a Sources,
     problems: &'a mut Problems,
 }
@@ -198,7 +196,8 @@ impl Builder<'_> {
         }
         members.extend(self.common.get(platform).into_iter().flatten());
         for (suite, span) in &absent {
-            self.absent(suite, placement, multisuite, *span);
+            let problem = self.absences.explain(suite, *span, multisuite, placement);
+            self.problems.push(problem);
         }
         let own_steps = self.steps(multisuite, placement, &members, absent.is_empty())?;
         let mut steps = parent.map_or(Vec::new(), |it| inherited_steps(it).to_vec());
@@ -305,79 +304,5 @@ impl Builder<'_> {
         }
         self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)
-    }
-
-    /// A member that the matrix does not have on this platform.
-    fn absent(
-        &mut self,
-        suite: &str,
-        placement: &Placement,
-        multisuite: &Multisuite<'_>,
-        step: Span,
-    ) {
-        let platform = placement.platform_of(suite).unwrap_or_default();
-        let item = self.suites.get(suite);
-        let filter = item.and_then(|item| {
-            let map = item.node.as_map()?;
-            map.get("includes").or_else(|| map.get("excludes"))
-        });
-        let name = multisuite.name;
-        if !self.proposals.contains_key(&multisuite.position) {
-            let proposal = self.propose_platforms(multisuite);
-            self.proposals.insert(multisuite.position, proposal);
-        }
-        let help = match (
-            placement.single_platform(),
-            &self.proposals[&multisuite.position],
-        ) {
-            (None, _) => {
-                format!("Change `platforms` of `{name}`, or let the suite run on `{platform}`.")
-            }
-            (Some(_), Some(key)) => format!(
-                "No one platform has all members. To give each its own, add `{key}` to `{name}`."
-            ),
-            (Some(_), None) => format!(
-                "Exclude `{platform}` from `{name}` or from this step as well, or let the suite run on it."
-            ),
-        };
-        self.problems.push(
-            Problem::error(format!(
-                "the suite `{suite}` is excluded on `{platform}`, where `{name}` needs it"
-            ))
-            .at(self.sources, step, "needed here")
-            .at(
-                self.sources,
-                filter.map(|entry| entry.key).unwrap_or_default(),
-                "excluded here",
-            )
-            .help(help),
-        );
-    }
-
-    /// The key `platforms` for a multisuite whose members have no platform in common.
-    fn propose_platforms(&self, multisuite: &Multisuite<'_>) -> Option<String> {
-        let members = self.names.named_members(multisuite);
-        let mut first_platforms = IndexMap::new();
-        let mut counts: HashMap<&str, usize> = HashMap::new();
-        for original in self.originals {
-            if members.contains(original.suite.as_str()) {
-                first_platforms
-                    .entry(&original.suite)
-                    .or_insert(&original.platform);
-                *counts.entry(&original.platform).or_default() += 1;
-            }
-        }
-        if first_platforms.len() < members.len()
-            || counts.values().any(|count| *count == members.len())
-        {
-            return None;
-        }
-        let keys = first_platforms
-            .iter()
-            .map(|(suite, platform)| format!("{suite}: {platform}"));
-        Some(format!(
-            "platforms: {{{}}}",
-            keys.collect::<Vec<_>>().join(", ")
-        ))
     }
 }

@@ -1,5 +1,6 @@
 //! Turns multisuites into clusters.
 
+mod absences;
 pub(super) mod based_on;
 pub(super) mod cluster_builder;
 pub(super) mod clusters;
