@@ -257,6 +257,7 @@ suites:
     grains: {role: web}
 
 # --- A multisuite on a platform is a cluster: docs/reference/multisuites.md. `supersuites` is the same key.
+# Its keys `platforms` and `combinations` put the members on different platforms: docs/reference/combinations.md.
 multisuites:
 - name: app
   suites: [db, web1, web2]  # the members; default: the suites that the steps name

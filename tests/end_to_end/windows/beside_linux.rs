@@ -74,7 +74,7 @@ multisuites:
 const REQUEST: &str =
     "(Invoke-WebRequest -TimeoutSec 3 -NoProxy http://{{peers.server.address}}/).RawContent";
 
-#[needs("docker", "docker-debian", "root", "winrm")]
+#[needs("docker", "docker-debian", "nsenter", "root", "winrm")]
 #[test]
 fn each_client_reaches_each_server() {
     let lab = Lab::create();
@@ -101,7 +101,7 @@ fn each_client_reaches_each_server() {
         ]);
 }
 
-#[needs("docker", "docker-debian", "nftables", "root", "winrm")]
+#[needs("docker", "docker-debian", "nftables", "nsenter", "root", "winrm")]
 #[test]
 fn network_faults_act_between_windows_and_linux() {
     let lab = Lab::create();
