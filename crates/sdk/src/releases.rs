@@ -21,6 +21,14 @@ pub const WORKING_TREE: &str = ".";
 /// Begins the change of a service whose mount has other files. The target of the mount follows.
 pub const MOUNTED_CODE: &str = "code in ";
 
+/// Begins the change of a service whose config or secret has another content. Its kind and its name follow.
+pub const FILE_CONTENT: &str = "content of ";
+
+/// Whether `docker compose up` overlooks this change of a service, so that a deployment must restart that itself.
+pub fn is_change_of_files(change: &str) -> bool {
+    change.starts_with(MOUNTED_CODE) || change.starts_with(FILE_CONTENT)
+}
+
 /// The files and variables of one version of the project.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {
