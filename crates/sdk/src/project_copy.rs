@@ -27,6 +27,9 @@ pub const WRAPPER_CALLS: &str = "calls";
 /// Key of the state: the TCP ports that the image of the service exposes. It need not open them.
 pub const IMAGE_PORTS: &str = "image_ports";
 
+/// Key of the state: the service has failed at its start, and no other service requires it.
+pub const IS_DISPENSED: &str = "is_dispensed";
+
 /// Who leads a host port to the copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Publisher {
@@ -48,6 +51,8 @@ pub struct ServicePort {
     pub port: u16,
     /// False for TCP.
     pub is_udp: bool,
+    /// Whether the files give it a host port, which may be any free one.
+    pub is_mapped: bool,
     /// The loopback addresses at which the user's tests expect it. They have the same port.
     pub host: Vec<SocketAddr>,
     /// Who leads those addresses to the copy.
@@ -89,6 +94,8 @@ pub struct GuardOptions<'a> {
     pub has_redirected_ports: bool,
     /// The TCP ports of `localhost` that lead to the copy.
     pub host_ports: &'a [u16],
+    /// For tools that ask the engine for a host port: the suite, its TCP port, and the address that leads there.
+    pub forwards: &'a [(String, u16, SocketAddr)],
 }
 
 /// Leads a local command to the guard in place of the engine.

@@ -7,13 +7,19 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{Context, Result, Section, State, async_trait};
+use crate::{Context, Result, Section, State, Status, async_trait};
 
 /// Key of the state: the [words](Release::words) of the member's release. Without it, that is the working tree.
 pub const RELEASE_KEY: &str = "kitchen_release";
 
-/// Set for a project's own upgrade command: the words of its target, as a JSON list.
-pub const TARGET_VARIABLE: &str = "KITCHEN_UPGRADE_TARGET";
+/// Set for a project's own upgrade command.
+pub const COMMAND_VARIABLE: &str = "KITCHEN_IS_UPGRADE";
+
+/// Set in the driver's [`Context::environment`] if the project's own command will upgrade the cluster.
+pub const HAS_COMMAND: &str = "KITCHEN_HAS_UPGRADE_COMMAND";
+
+/// The change of a service that gets another image.
+pub const IMAGE: &str = "image";
 
 /// The word for the working tree.
 pub const WORKING_TREE: &str = ".";
@@ -96,16 +102,52 @@ pub struct Layout {
     pub variables: Value,
 }
 
-/// A member that takes part in [`Releases::deploy`].
+/// A member that takes part in an upgrade.
 pub struct Participant {
     /// The driver's context for this member.
     pub cx: Context,
     /// The member's state, which the driver updates.
     pub state: State,
-    /// Whether it gets a new container. Otherwise it is only started, if it is off.
-    pub is_changed: bool,
+    /// Its differences from the release. If it has any, it gets a new container. Otherwise it is only started, if it
+    /// is off. [`Releases::follow_command`] removes those that have arrived.
+    pub changes: Vec<String>,
     /// Set by the driver, also after a failure: it was stopped, started or replaced.
     pub is_touched: bool,
+    /// The driver's name for the last run of its container that it has seen.
+    pub launch: String,
+    /// The driver's name for the image that it had before the command.
+    pub image: String,
+    /// Set by the driver: it has another image than before the command.
+    pub has_new_image: bool,
+    /// Set by the driver: the state of its container.
+    pub status: Status,
+}
+
+impl Participant {
+    /// A member that the driver has not looked at yet.
+    pub fn new(cx: Context, state: State, changes: Vec<String>) -> Self {
+        Self {
+            cx,
+            state,
+            changes,
+            is_touched: false,
+            launch: String::new(),
+            image: String::new(),
+            has_new_image: false,
+            status: Status::Absent,
+        }
+    }
+}
+
+/// The progress of a project's own upgrade command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CommandPhase {
+    /// Containers may still change.
+    Running,
+    /// The driver waits until the members that the command has started are ready.
+    Succeeded,
+    /// The driver fails if a service is the cause.
+    Failed,
 }
 
 /// For [`Releases::deploy`].
@@ -154,6 +196,18 @@ pub trait Releases: Send + Sync {
         release: &Release,
         members: &mut [Participant],
         options: DeployOptions,
+    ) -> Result<()>;
+
+    /// Gives the local commands with [`COMMAND_VARIABLE`] the files of `release`. `members` are all services that
+    /// exist, or that the release has. A new member must have had its `gossip`.
+    async fn prepare_command(&self, release: &Release, members: &mut [Participant]) -> Result<()>;
+
+    /// Learns from the engine what has happened to the same `members` since the last call, and updates their states.
+    async fn follow_command(
+        &self,
+        release: &Release,
+        members: &mut [Participant],
+        phase: CommandPhase,
     ) -> Result<()>;
 
     /// Sentences about all that has stayed old, although the member was just converged with the

@@ -33,6 +33,8 @@ pub struct Control {
     pub mutated_run: Option<MutatedRun>,
     /// Whether the host ports of services lead to the cluster only for the commands of this run.
     pub(crate) has_private_ports: bool,
+    /// Whether a later run will upgrade the cluster with the project's own command.
+    pub(crate) expects_upgrade_command: bool,
     /// Set for an experiment of a search. All other runs, reproducers too, learn for themselves.
     pub(crate) search_cache: Option<SearchCache>,
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,

@@ -11,12 +11,13 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::inputs::{Inputs, find_inputs};
+use super::model::Model;
 use super::outline::Outline;
 use super::program::Program;
 use super::project::Project;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 9;
+const FORMAT: u32 = 10;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {
@@ -76,7 +77,7 @@ pub(super) fn read_outline_of_release(
 fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
     block_on_own_thread(async || {
         let (model, _) = Program::find().await?.resolve(project, root).await?;
-        Outline::from_model(&model)
+        Outline::from_model(&Model::from_json(model)?)
     })?
 }
 

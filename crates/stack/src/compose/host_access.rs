@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::model::{entries, items};
+use super::model::{Definition, Model};
 use super::ports::read_ports;
 
 const SOCKET_NAMES: [&str; 6] = [
@@ -35,30 +35,29 @@ pub fn has_engine_socket(source: &str, target: &str) -> bool {
 }
 
 /// The paths of the host that give `service` the engine's socket.
-pub(super) fn find_engine_sockets(service: &Value) -> Vec<String> {
+pub(super) fn find_engine_sockets(service: &Definition) -> Vec<String> {
     let mut sockets = Vec::new();
-    for mount in items(&service["volumes"]) {
-        let source = mount["source"].as_str().unwrap_or_default();
-        let target = mount["target"].as_str().unwrap_or_default();
-        let is_of_host = mount["type"] == "bind" || mount["type"] == "npipe";
-        if is_of_host && has_engine_socket(source, target) {
-            sockets.push(source.replace("$$", "$"));
+    for mount in &service.volumes {
+        let is_of_host = mount.host_path().is_some() || mount.kind == "npipe";
+        if is_of_host && has_engine_socket(&mount.source, &mount.target) {
+            sockets.push(mount.source.clone());
         }
     }
-    if service["use_api_socket"] == true {
+    if service.use_api_socket {
         sockets.push("/var/run/docker.sock".into());
     }
     sockets
 }
 
 /// The names of the host under which `service` may use a host port of its project.
-pub(super) fn find_host_names(service: &Value, model: &Value) -> Vec<String> {
-    let gateways = items(&service["extra_hosts"]).filter_map(|entry| {
-        let name = entry.as_str()?.strip_suffix("host-gateway")?;
+pub(super) fn find_host_names(service: &Definition, model: &Model) -> Vec<String> {
+    let hosts = service.extra_hosts.as_array().into_iter().flatten();
+    let gateways = hosts.filter_map(Value::as_str).filter_map(|entry| {
+        let name = entry.strip_suffix("host-gateway")?;
         name.strip_suffix(['=', ':'])
     });
     let gateways: Vec<&str> = gateways.collect();
-    let definition = service.to_string();
+    let definition = json!(service).to_string();
     let mut names = gateways.clone();
     names.extend(
         HOST_NAMES
@@ -66,7 +65,7 @@ pub(super) fn find_host_names(service: &Value, model: &Value) -> Vec<String> {
             .filter(|name| definition.contains(*name) && !gateways.contains(name)),
     );
     names.retain(|name| {
-        let ports = entries(&model["services"]).flat_map(|(_, other)| read_ports(other));
+        let ports = model.services.values().flat_map(read_ports);
         let mut numbers = ports.filter_map(|port| port.host_ports).flatten();
         // The address may also be in a file, but then only `extra_hosts` shows it.
         numbers.any(|number| {
@@ -78,9 +77,11 @@ pub(super) fn find_host_names(service: &Value, model: &Value) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    fn define(service: Value) -> Definition {
+        serde_json::from_value(service).unwrap()
+    }
 
     #[test]
     fn socket_is_found_by_its_source_its_target_or_its_directory() {
@@ -92,7 +93,7 @@ mod tests {
             bind("/run/mysqld/mysqld.sock", "/db.sock"),
         ]});
         assert_eq!(
-            find_engine_sockets(&service),
+            find_engine_sockets(&define(service)),
             [
                 "/run/user/1/podman/podman.sock",
                 "/home/me/engine",
@@ -105,11 +106,13 @@ mod tests {
     fn host_name_counts_only_with_a_host_port_of_the_project() {
         let model =
             json!({"services": {"login": {"ports": [{"target": 80, "published": "8080"}]}}});
-        let asking = |port: u16| json!({"command": [format!("host.docker.internal:{port}")]});
+        let model = Model::from_json(model).unwrap();
+        let asking =
+            |port: u16| define(json!({"command": [format!("host.docker.internal:{port}")]}));
         assert_eq!(find_host_names(&asking(8080), &model), [HOST_NAMES[0]]);
         assert!(find_host_names(&asking(9003), &model).is_empty());
-        let gateway = json!({"extra_hosts": ["login.test=host-gateway"]});
+        let gateway = define(json!({"extra_hosts": ["login.test=host-gateway"]}));
         assert_eq!(find_host_names(&gateway, &model), ["login.test"]);
-        assert!(find_host_names(&gateway, &json!({})).is_empty());
+        assert!(find_host_names(&gateway, &Model::default()).is_empty());
     }
 }

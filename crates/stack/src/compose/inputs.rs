@@ -10,7 +10,7 @@ use banquet_system::dotenv::{self, Lookup};
 use banquet_system::files::locate;
 use banquet_system::text;
 
-use super::discovery::LARGEST_FILE;
+use super::discovery::{LARGEST_FILE, read_env_file};
 use super::project::Project;
 
 const MOST_FILES: usize = 500;
@@ -95,6 +95,16 @@ pub(super) fn find_only_value(project: &Project, root: &Path, name: &str) -> Opt
         values
             .next()
             .filter(|first| values.all(|value| value == *first))
+    })
+}
+
+/// The value that the variable `name` has in the main files of `project`.
+pub(super) fn find_own_value(project: &Project, root: &Path, name: &str) -> Option<String> {
+    project.variable(name).or_else(|| {
+        let files = project.list_env_files(root).into_iter();
+        let mut assignments =
+            files.flat_map(|file| read_env_file(&file, &|name| project.variable(name)));
+        Some(assignments.rfind(|(other, _)| other == name)?.1)
     })
 }
 

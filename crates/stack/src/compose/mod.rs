@@ -6,9 +6,10 @@ mod copy;
 mod discovery;
 mod host_access;
 mod inputs;
-mod model;
+pub mod model;
 mod outline;
 mod ports;
+mod printed;
 mod program;
 mod project;
 mod release;
@@ -19,13 +20,13 @@ pub use copy::CopyOptions;
 pub use discovery::read_env_file;
 pub use host_access::has_engine_socket;
 pub use inputs::list_assignments;
-pub use model::find_service_of_container;
+pub use model::Model;
 pub use outline::{Dependency, Lifetime, Outline, Service};
 pub use ports::Port;
 pub use program::Program;
 pub use project::Project;
 pub use release::ProjectRelease;
-pub use storage::{Storage, is_plain_volume};
+pub use storage::Storage;
 
 /// The name of the key in `kitchen.yml`, of the driver and of the provisioner.
 pub const NAME: &str = "compose";

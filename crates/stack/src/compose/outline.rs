@@ -6,14 +6,14 @@ use std::time::Duration;
 use banquet_sdk::values::parse_duration;
 use banquet_sdk::{Error, ErrorKind, Result};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::json;
 
 use super::host_access::{find_engine_sockets, find_host_names};
-use super::model::entries;
+use super::model::{Definition, Edge, HealthCheck, Model, Resource};
 use super::ports::{Port, read_ports};
 use super::storage::{
-    Storage, has_plain_volume, has_writable_mount, list_other_file_systems,
-    list_plain_volume_paths, read_writable_storage,
+    Storage, has_writable_mount, list_other_file_systems, list_plain_volume_paths,
+    read_writable_storage,
 };
 
 /// Docker's default of `interval` and `timeout` in a health check.
@@ -22,6 +22,7 @@ const DEFAULT_RETRIES: u64 = 3;
 /// The file does not show a health check of the image, so the limit is never less than this.
 const LEAST_READY_LIMIT: Duration = Duration::from_secs(120);
 const MOST_REPLICAS: u64 = 1000;
+const COMPLETED: &str = "service_completed_successfully";
 
 /// The services of a project.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,6 +113,9 @@ pub struct Service {
     /// Its image, if the project does not build it and its tag names no version, like `latest`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unversioned_image: Option<String>,
+    /// Whether others depend on it, and all of them with `required: false`.
+    #[serde(default)]
+    pub is_optional: bool,
 }
 
 /// An entry of `depends_on`.
@@ -130,32 +134,37 @@ pub struct Dependency {
 
 impl Outline {
     /// Reads a model from [`Program::resolve`](super::Program::resolve).
-    pub fn from_model(model: &Value) -> Result<Self> {
-        let awaited: HashSet<&String> = entries(&model["services"])
-            .flat_map(|(_, service)| entries(&service["depends_on"]))
-            .filter(|(_, it)| it["condition"] == "service_completed_successfully")
-            .map(|(name, _)| name)
-            .collect();
+    pub fn from_model(model: &Model) -> Result<Self> {
+        let mut dependents: BTreeMap<&String, Vec<&Edge>> = BTreeMap::new();
+        for (name, edge) in model
+            .services
+            .values()
+            .flat_map(|service| &service.depends_on)
+        {
+            dependents.entry(name).or_default().push(edge);
+        }
         let mut programs = BTreeMap::new();
-        let services = entries(&model["services"]).map(|(name, service)| {
+        let services = model.services.iter().map(|(name, service)| {
             let first = programs
                 .entry(describe_program(name, service))
                 .or_insert(name);
+            let edges = dependents.remove(name).unwrap_or_default();
             Ok(Service {
                 same_program_as: first.clone(),
-                ..Service::new(name, service, model, awaited.contains(name))?
+                ..Service::new(name, service, model, &edges)?
             })
         });
+        let name =
+            |(key, resource): (&String, &Resource)| (key.clone(), resource.engine_name(key).into());
+        let external = model
+            .networks
+            .iter()
+            .filter(|(_, network)| network.external);
         let outline = Self {
             services: services.collect::<Result<_>>()?,
-            name: model["name"].as_str().unwrap_or_default().into(),
-            volumes: entries(&model["volumes"])
-                .map(|(key, it)| (key.clone(), it["name"].as_str().unwrap_or(key).into()))
-                .collect(),
-            external_networks: entries(&model["networks"])
-                .filter(|(_, it)| it["external"] == true)
-                .map(|(key, it)| (key.clone(), it["name"].as_str().unwrap_or(key).into()))
-                .collect(),
+            name: model.name.clone(),
+            volumes: model.volumes.iter().map(name).collect(),
+            external_networks: external.map(name).collect(),
         };
         let mut names = HashSet::new();
         if let Some((_, member)) = outline.members().find(|(_, member)| !names.insert(*member)) {
@@ -233,9 +242,9 @@ impl Outline {
 }
 
 impl Service {
-    fn new(name: &str, service: &Value, model: &Value, is_awaited: bool) -> Result<Self> {
-        let replicas = service["scale"].as_u64();
-        let members = match replicas.or(service["deploy"]["replicas"].as_u64()) {
+    /// `edges` are those by which other services depend on it.
+    fn new(name: &str, service: &Definition, model: &Model, edges: &[&Edge]) -> Result<Self> {
+        let members = match service.scale.or(service.deploy.replicas) {
             None | Some(1) => vec![name.to_owned()],
             Some(count @ ..=MOST_REPLICAS) => {
                 (1..=count).map(|it| format!("{name}-{it}")).collect()
@@ -247,67 +256,64 @@ impl Service {
                 return Err(Error::new(ErrorKind::Config, message));
             }
         };
-        let restart = match service["deploy"]["restart_policy"].as_object() {
-            Some(policy) => policy
-                .get("condition")
-                .and_then(Value::as_str)
-                .unwrap_or("any"),
-            None => service["restart"].as_str().unwrap_or("no"),
-        };
-        let check = &service["healthcheck"];
-        let has_check = check.is_object() && check["disable"] != true && check["test"][0] != "NONE";
-        let has_ports = ["ports", "expose"]
-            .iter()
-            .any(|key| !service[key][0].is_null());
+        let (restart, _) = service.read_restart_policy();
+        let check = service.healthcheck.as_ref();
+        let check = check
+            .filter(|check| !check.disable && check.test.first().is_none_or(|word| word != "NONE"));
+        let has_ports = !service.ports.is_empty() || !service.expose.is_empty();
         let always_restarts = ["always", "unless-stopped", "any"].contains(&restart);
-        let networks = entries(&service["networks"]).map(|(network, _)| network);
+        let is_external = |key: &&String| {
+            model
+                .networks
+                .get(*key)
+                .is_some_and(|network| network.external)
+        };
+        let tcp_ports = service.ports.iter().filter(|port| port.protocol != "udp");
+        let plain_volume_paths = list_plain_volume_paths(service, model);
         Ok(Self {
             name: name.to_owned(),
             members,
-            lifetime: if is_awaited {
+            lifetime: if edges.iter().any(|edge| edge.condition == COMPLETED) {
                 Lifetime::OneShot
-            } else if has_check || has_ports || always_restarts {
+            } else if check.is_some() || has_ports || always_restarts {
                 Lifetime::Server
             } else {
                 Lifetime::Unknown
             },
-            has_health_check: has_check,
+            has_health_check: check.is_some(),
             restarts: !["no", "none"].contains(&restart),
-            ready_seconds: ready_limit(has_check.then_some(check)).as_secs(),
-            network_mode: service["network_mode"].as_str().map(String::from),
-            external_networks: networks
-                .filter(|network| model["networks"][network]["external"] == true)
+            ready_seconds: ready_limit(check).as_secs(),
+            network_mode: service.network_mode.clone(),
+            external_networks: service
+                .networks
+                .keys()
+                .filter(is_external)
                 .cloned()
                 .collect(),
-            published_ports: service["ports"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter(|it| it["protocol"] != "udp")
-                .filter_map(|it| Some((it["published"].as_str()?.into(), it["target"].as_u64()?)))
+            published_ports: tcp_ports
+                .filter_map(|port| Some((port.published.as_str()?.into(), port.target.into())))
                 .collect(),
-            shares_host_processes: service["pid"] == "host",
-            forbids_restarts: service["restart"] == "no" || restart == "none",
-            container_name: service["container_name"].as_str().map(String::from),
+            shares_host_processes: service.pid.as_deref() == Some("host"),
+            forbids_restarts: service.restart.as_deref() == Some("no") || restart == "none",
+            container_name: service.container_name.clone(),
             ports: read_ports(service),
             same_program_as: String::new(),
             writable_storage: read_writable_storage(service, model),
             has_writable_mount: has_writable_mount(service),
-            has_plain_volume: has_plain_volume(service, model),
+            has_plain_volume: !plain_volume_paths.is_empty(),
             other_file_systems: list_other_file_systems(service, model),
-            plain_volume_paths: list_plain_volume_paths(service, model),
+            plain_volume_paths,
             engine_sockets: find_engine_sockets(service),
             host_names: find_host_names(service, model),
             dependencies: read_dependencies(service),
             unversioned_image: find_unversioned_image(service, model),
+            is_optional: !edges.is_empty() && edges.iter().all(|edge| edge.required == Some(false)),
         })
     }
 }
 
-fn find_unversioned_image(service: &Value, model: &Value) -> Option<String> {
-    let image = service["image"].as_str()?;
-    let is_built = entries(&model["services"])
-        .any(|(_, other)| other["image"] == image && !other["build"].is_null());
+fn find_unversioned_image(service: &Definition, model: &Model) -> Option<String> {
+    let image = service.image.as_ref()?;
     // The port of a registry comes before the last slash. A digest counts as a version.
     let (_, tag) = image
         .rsplit('/')
@@ -315,53 +321,53 @@ fn find_unversioned_image(service: &Value, model: &Value) -> Option<String> {
         .split_once(':')
         .unwrap_or_default();
     let has_version = tag.contains(|letter: char| letter.is_ascii_digit());
-    (!is_built && !has_version).then(|| image.into())
+    (!has_version && model.find_builder(image).is_none()).then(|| image.clone())
 }
 
-fn read_dependencies(service: &Value) -> Vec<Dependency> {
-    entries(&service["depends_on"])
-        .map(|(name, keys)| Dependency {
-            service: name.clone(),
-            needs_health: keys["condition"] == "service_healthy",
-            shares_restarts: keys["restart"] == true,
-            needs_completion: keys["condition"] == "service_completed_successfully",
-        })
-        .collect()
+fn read_dependencies(service: &Definition) -> Vec<Dependency> {
+    let describe = |(name, edge): (&String, &Edge)| Dependency {
+        service: name.clone(),
+        needs_health: edge.condition == "service_healthy",
+        shares_restarts: edge.restart,
+        needs_completion: edge.condition == COMPLETED,
+    };
+    service.depends_on.iter().map(describe).collect()
 }
 
-fn describe_program(name: &str, service: &Value) -> String {
-    let words = ["entrypoint", "command"]
-        .into_iter()
-        .flat_map(|key| super::model::items(&service[key]));
-    let words = words.filter_map(Value::as_str).filter(|it| *it != name);
-    let command = Vec::from_iter(words)
+fn describe_program(name: &str, service: &Definition) -> String {
+    let words = service.entrypoint.iter().chain(&service.command).flatten();
+    let words: Vec<&str> = words
+        .map(String::as_str)
+        .filter(|word| *word != name)
+        .collect();
+    let command = words
         .join(" ")
-        .replace(|it: char| it.is_ascii_digit(), "");
-    format!("{} {} {command}", service["image"], service["build"])
+        .replace(|letter: char| letter.is_ascii_digit(), "");
+    json!([service.image, service.build, command]).to_string()
 }
 
-fn ready_limit(check: Option<&Value>) -> Duration {
+fn ready_limit(check: Option<&HealthCheck>) -> Duration {
     let Some(check) = check else {
         return LEAST_READY_LIMIT;
     };
-    let time = |key: &str| check[key].as_str().and_then(|it| parse_duration(it).ok());
-    let probe = time("interval").unwrap_or(PROBE_DEFAULT);
-    let probes = check["retries"].as_u64().unwrap_or(DEFAULT_RETRIES) + 1;
+    let time = |text: &Option<String>| parse_duration(text.as_ref()?).ok();
+    let probe = time(&check.interval).unwrap_or(PROBE_DEFAULT);
+    let probes = check.retries.unwrap_or(DEFAULT_RETRIES) + 1;
     let probing = probe.saturating_mul(probes.try_into().unwrap_or(u32::MAX));
     let limit = probing
-        .saturating_add(time("timeout").unwrap_or(PROBE_DEFAULT))
-        .saturating_add(time("start_period").unwrap_or_default());
+        .saturating_add(time(&check.timeout).unwrap_or(PROBE_DEFAULT))
+        .saturating_add(time(&check.start_period).unwrap_or_default());
     limit.clamp(Duration::from_secs(60), Duration::from_secs(3600))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::Value;
 
     use super::*;
 
     fn outline(services: &Value) -> Result<Outline> {
-        Outline::from_model(&json!({"services": services}))
+        Outline::from_model(&Model::from_json(json!({"services": services}))?)
     }
 
     #[test]
@@ -426,9 +432,23 @@ mod tests {
     }
 
     #[test]
+    fn service_is_optional_only_if_nobody_requires_it() {
+        let services = json!({
+            "a": {"depends_on": {"cache": {"required": false}, "db": {"required": false}}},
+            "b": {"depends_on": {"db": {"required": true}}},
+            "cache": {},
+            "db": {},
+        });
+        let services = outline(&services).unwrap().services;
+        let found: Vec<bool> = services.iter().map(|service| service.is_optional).collect();
+        assert_eq!(found, [false, false, true, false]);
+    }
+
+    #[test]
     fn slow_health_check_gets_its_time() {
         let check =
             json!({"interval": "1m30s", "timeout": "5s", "retries": 1, "start_period": "10s"});
+        let check = serde_json::from_value(check).unwrap();
         assert_eq!(ready_limit(Some(&check)).as_secs(), 195);
     }
 }

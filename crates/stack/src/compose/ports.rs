@@ -5,9 +5,8 @@ use std::ops::RangeInclusive;
 
 use banquet_system::text::unquoted;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::model::items;
+use super::model::Definition;
 
 /// One port of a service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,27 +19,32 @@ pub struct Port {
     pub host_ports: Option<RangeInclusive<u16>>,
     /// The address of the host, if the file names one.
     pub host_address: Option<IpAddr>,
+    /// Whether it is in `ports`, and not only in `expose`.
+    #[serde(default)]
+    pub is_mapped: bool,
 }
 
-pub(super) fn read_ports(service: &Value) -> Vec<Port> {
-    let mapped = items(&service["ports"]).filter(|it| it["protocol"] != "sctp");
-    let mut ports = Vec::from_iter(mapped.filter_map(|it| {
-        Some(Port {
-            target: it["target"].as_u64()?.try_into().ok()?,
-            is_udp: it["protocol"] == "udp",
-            host_ports: parse_range(&unquoted(&it["published"])),
-            host_address: it["host_ip"].as_str().and_then(|it| it.parse().ok()),
-        })
-    }));
-    let exposed = items(&service["expose"])
-        .filter_map(|it| parse_range(unquoted(it).trim_end_matches("/tcp")));
-    ports.extend(exposed.flatten().map(|target| Port {
+pub(super) fn read_ports(service: &Definition) -> Vec<Port> {
+    let mapped = service.ports.iter().filter(|port| port.protocol != "sctp");
+    let mapped = mapped.map(|port| Port {
+        target: port.target,
+        is_udp: port.protocol == "udp",
+        host_ports: parse_range(&unquoted(&port.published)),
+        host_address: port.host_ip.as_ref().and_then(|text| text.parse().ok()),
+        is_mapped: true,
+    });
+    let ranges = service
+        .expose
+        .iter()
+        .filter_map(|range| parse_range(unquoted(range).trim_end_matches("/tcp")));
+    let exposed = ranges.flatten().map(|target| Port {
         target,
         is_udp: false,
         host_ports: None,
         host_address: None,
-    }));
-    ports
+        is_mapped: false,
+    });
+    mapped.chain(exposed).collect()
 }
 
 /// Port 0 stands for any free one.
@@ -57,10 +61,11 @@ mod tests {
 
     #[test]
     fn reads_ranges_and_ports_without_a_host_port() {
-        let ports = read_ports(&json!({
+        let service = serde_json::from_value(json!({
             "ports": [{"target": 80, "published": "8000-8002"}, {"target": 81, "published": "0"}],
             "expose": [1, "2-3/tcp", "4/udp"],
         }));
+        let ports = read_ports(&service.unwrap());
         let found = Vec::from_iter(ports.into_iter().map(|it| (it.target, it.host_ports)));
         assert_eq!(
             found,

@@ -1,6 +1,5 @@
 //! Finds and calls Compose.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
@@ -12,8 +11,8 @@ use banquet_system::{Gather, Secrets, process};
 use serde_json::Value;
 use tokio::process::Command;
 
-use super::inputs::{find_only_value, list_assignments};
-use super::model::entries;
+use super::inputs::{find_only_value, find_own_value, list_assignments};
+use super::model::Model;
 use super::project::Project;
 
 /// Time limit of a call that needs no engine. `include` may fetch a repository.
@@ -114,40 +113,48 @@ impl Program {
         command
     }
 
-    /// The values of those `secrets` of `model` that come from variables of included files, by their keys.
+    /// Gives the secrets of `model` that come from variables of included files their values. With `takes_all`, all
+    /// secrets and configs from variables get theirs.
     ///
     /// Compose prints them only without interpolation. If that fails, a variable counts if all files agree
     /// on its value.
-    pub async fn read_secrets(
+    pub async fn fill_values(
         &self,
         project: &Project,
         root: &Path,
-        model: &Value,
-    ) -> Result<BTreeMap<String, String>> {
-        let wanted: Vec<(&String, &str)> = entries(&model["secrets"])
-            .filter_map(|(key, secret)| Some((key, secret["environment"].as_str()?)))
-            .collect();
-        if wanted.is_empty() {
-            return Ok(BTreeMap::new());
+        model: &mut Model,
+        takes_all: bool,
+    ) -> Result<()> {
+        if model
+            .secrets
+            .values()
+            .any(|secret| secret.environment.is_some())
+        {
+            let mut command = self.command_with_files(project, root);
+            command.args(["config", "--no-interpolate", "--format", "json"]);
+            let output = capture(command).await?;
+            let printed: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+            for (key, secret) in &mut model.secrets {
+                let printed = &printed["secrets"][key];
+                secret.value = match (printed["x-#value"].as_str(), &secret.environment) {
+                    (Some(value), Some(_)) => Some(value.to_owned()),
+                    (None, Some(name)) if printed["environment"] != **name => {
+                        find_only_value(project, root, name)
+                    }
+                    _ => None,
+                };
+            }
         }
-        let mut command = self.command_with_files(project, root);
-        command.args(["config", "--no-interpolate", "--format", "json"]);
-        let output = capture(command).await?;
-        let printed: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-        let values = wanted.into_iter().filter_map(|(key, variable)| {
-            let secret = &printed["secrets"][key];
-            let value = match secret["x-#value"].as_str() {
-                Some(value) => value.to_owned(),
-                None if secret["environment"] == variable => return None,
-                None => find_only_value(project, root, variable)?,
-            };
-            Some((key.clone(), value))
-        });
-        Ok(values.collect())
+        for source in model.secrets.values_mut().chain(model.configs.values_mut()) {
+            if let (true, None, Some(name)) = (takes_all, &source.value, &source.environment) {
+                source.value = find_own_value(project, root, name);
+            }
+        }
+        Ok(())
     }
 
-    /// The model of `project` with everything resolved, and Compose's warnings. In the model, each
-    /// `$` is written `$$`, so Compose can read it again. It can contain secrets.
+    /// The model of `project` with everything resolved, and Compose's warnings. It is input for
+    /// [`Model::from_json`], and can contain secrets.
     pub async fn resolve(&self, project: &Project, root: &Path) -> Result<(Value, Vec<String>)> {
         let print = |format: &str| {
             let mut command = self.command_with_files(project, root);
@@ -168,7 +175,7 @@ impl Program {
             let reason = mask_assignments(project, root, &errors.join("\n"));
             return Err(refusal(reason).with_hints(warnings));
         }
-        let model = super::model::combine(&json.stdout, &yaml.stdout);
+        let model = super::printed::combine(&json.stdout, &yaml.stdout);
         let model = model.ok_or_else(|| refusal("it printed neither JSON nor YAML".into()))?;
         Ok((model, warnings))
     }

@@ -9,11 +9,10 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use banquet_stack::compose::model::{Build, Model};
 use banquet_system::files::{if_exists, walk};
 use banquet_system::os;
-use serde_json::Value;
 
-use super::isolation::{escape, unescape};
 use crate::images::build::ignore::{Ignored, KITCHEN_DIR, own_ignore_file};
 
 /// A larger file gets a hard link. That changes its `ctime`, which git would notice in a source file.
@@ -38,61 +37,57 @@ impl Contexts {
     }
 
     /// Leads the builds of `members`, and of the services whose images those use, to copies.
-    pub fn redirect(&mut self, model: &mut Value, members: Vec<String>) -> io::Result<()> {
-        let mut pending = members;
-        let mut done = Vec::new();
-        while let Some(member) = pending.pop() {
-            let service = model["services"].get_mut(&member);
-            let build = service.and_then(|service| service.get_mut("build"));
-            let Some(build) = build.filter(|build| build.is_object() && !done.contains(&member))
-            else {
+    pub fn redirect(&mut self, model: &mut Model, members: &[&str]) -> io::Result<()> {
+        let built: Vec<String> = model
+            .list_built(members)
+            .into_iter()
+            .map(String::from)
+            .collect();
+        for name in built {
+            let Some(build) = &mut model.services[&name].build else {
                 continue;
             };
             self.redirect_main_context(build)?;
-            let others = build
-                .get_mut("additional_contexts")
-                .and_then(Value::as_object_mut);
-            for (_, context) in others.into_iter().flatten() {
-                let text = unescape(context.as_str().unwrap_or_default());
-                if let Some(service) = text.strip_prefix("service:") {
-                    pending.push(service.into());
-                } else if let Some(copy) = self.copy_if_exposed(Path::new(&text), None)? {
-                    *context = to_value(&copy);
+            for context in build.additional_contexts.values_mut() {
+                if let Some(copy) = self.copy_if_exposed(Path::new(context), None)? {
+                    *context = copy.to_string_lossy().into();
                 }
             }
-            done.push(member);
         }
         Ok(())
     }
 
-    /// `build` is that key of a service.
-    pub fn redirect_main_context(&mut self, build: &mut Value) -> io::Result<()> {
-        let context = PathBuf::from(unescape(build["context"].as_str().unwrap_or_default()));
-        let name = unescape(build["dockerfile"].as_str().unwrap_or("Dockerfile"));
-        let dockerfile = context.join(&name);
+    pub fn redirect_main_context(&mut self, build: &mut Build) -> io::Result<()> {
+        let context = PathBuf::from(&build.context);
+        let dockerfile = build.locate_dockerfile();
         let Some(copy) = self.copy_if_exposed(&context, Some(&dockerfile))? else {
             return Ok(());
         };
-        build["context"] = to_value(&copy);
-        if build["dockerfile_inline"].is_string() {
+        build.context = copy.to_string_lossy().into();
+        if build.dockerfile_inline.is_some() {
             return Ok(());
         }
         let Ok(real) = os::real_path(&dockerfile) else {
             // Compose says that it is missing, or finds `dockerfile` in its place.
             return Ok(());
         };
-        match dockerfile.strip_prefix(&context) {
-            Ok(inside) if !name.contains("..") && real.starts_with(os::real_path(&context)?) => {
+        let is_plain = build
+            .dockerfile
+            .as_ref()
+            .is_none_or(|name| !name.contains(".."));
+        let path = match dockerfile.strip_prefix(&context) {
+            Ok(inside) if is_plain && real.starts_with(os::real_path(&context)?) => {
                 // The builder needs these, even if a pattern names them.
                 add_file(&dockerfile, &copy.join(inside))?;
                 add_file(
                     &own_ignore_file(&dockerfile),
                     &own_ignore_file(&copy.join(inside)),
                 )?;
-                build["dockerfile"] = to_value(inside);
+                inside
             }
-            _ => build["dockerfile"] = to_value(&dockerfile),
-        }
+            _ => &dockerfile,
+        };
+        build.dockerfile = Some(path.to_string_lossy().into());
         Ok(())
     }
 
@@ -134,10 +129,6 @@ impl Contexts {
         }
         Ok(self.copies.get(&key).cloned())
     }
-}
-
-fn to_value(path: &Path) -> Value {
-    escape(&path.to_string_lossy()).into()
 }
 
 fn copy_context(context: &Path, copy: &Path, rules: &[Ignored]) -> io::Result<()> {
@@ -231,14 +222,11 @@ mod tests {
         let kitchen = root.path().join(".kitchen");
         let build = json!({"context": root.path(), "additional_contexts": {"all": root.path()}});
         let user = json!({"context": "https://example.invalid", "additional_contexts": {"base": "service:base"}});
-        let mut model = json!({"services": {"base": {"build": build}, "app": {"build": user}}});
+        let model = json!({"services": {"base": {"build": build}, "app": {"build": user}}});
+        let mut model = Model::from_json(model).unwrap();
         let mut contexts = Contexts::new(&kitchen, &kitchen.join("tmp"));
-        contexts.redirect(&mut model, vec!["app".into()]).unwrap();
-        let copy = Path::new(
-            model["services"]["base"]["build"]["context"]
-                .as_str()
-                .unwrap(),
-        );
+        contexts.redirect(&mut model, &["app"]).unwrap();
+        let copy = Path::new(&model.services["base"].build.as_ref().unwrap().context);
         let files = walk(copy, |_| true)
             .flatten()
             .filter(|entry| entry.file_type().is_file());

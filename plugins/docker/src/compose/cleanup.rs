@@ -12,7 +12,7 @@ use super::isolation::{project_name, resource_name};
 use super::mounts::stamps::Stamps;
 use super::mounts::workstation;
 use super::releases::notes;
-use super::stored_file::file_path;
+use super::stored_file::{file_path, upgrade_path};
 use crate::containers::volumes::{list_volumes, remove_volumes};
 use crate::containers::{find, labels, orphans, remove};
 use crate::engine::client::Engine;
@@ -56,6 +56,7 @@ pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) ->
     let filter = HashMap::from([("name".to_owned(), vec![prefix.clone()])]);
     remove_volumes(engine, cx, &filter, |name| name.starts_with(&prefix)).await?;
     remove_if_exists(&notes::file_path(cx))?;
+    remove_if_exists(&upgrade_path(cx))?;
     Stamps::remove_all(cx)?;
     Ok(remove_if_exists(&file_path(cx))?)
 }

@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, Health, Result};
-use banquet_stack::compose::Lifetime;
+use banquet_stack::compose::{Lifetime, Model};
 use banquet_system::tasks::join_all;
-use serde_json::Value;
+
 use tokio::time::Instant;
 
 use super::explain::StartError;
@@ -17,7 +17,7 @@ use super::resolved::Resolved;
 use super::settling::settle;
 use super::shared::{Outcome, Queue};
 use super::stack::Stack;
-use super::{cleanup, names, output};
+use super::{cleanup, output};
 
 /// Creates the member of `stack.cx`, unless an earlier request has done it.
 pub async fn create(
@@ -57,12 +57,13 @@ async fn create_pending(
     for warning in &resolved.warnings {
         cx.note(format!("warning of Compose: {warning}")).await;
     }
-    let subject = |pending: &Subject| Subject {
-        lifetime: resolved
-            .outline
-            .service_of(&pending.suite)
-            .map_or(Lifetime::Unknown, |it| it.lifetime),
-        ..pending.clone()
+    let subject = |pending: &Subject| {
+        let service = resolved.outline.service_of(&pending.suite);
+        Subject {
+            lifetime: service.map_or(Lifetime::Unknown, |service| service.lifetime),
+            is_dispensable: service.is_some_and(|service| service.is_optional),
+            ..pending.clone()
+        }
     };
     let subjects: Vec<Subject> = queue.pending.iter().map(subject).collect();
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
@@ -122,7 +123,7 @@ fn shorten(error: &Error) -> Error {
 /// Builds and starts `subjects`, and waits until they are ready. `options` are those of `compose up`.
 pub async fn start(
     stack: &Stack<'_>,
-    model: &Value,
+    model: &Model,
     subjects: &[Subject],
     options: &[&str],
     limit: Duration,
@@ -137,7 +138,7 @@ pub async fn start(
 /// Like [`start`], but it builds nothing, and waits only for what `depends_on` demands.
 pub async fn launch(
     stack: &Stack<'_>,
-    model: &Value,
+    model: &Model,
     subjects: &[Subject],
     options: &[&str],
     limit: Duration,
@@ -162,13 +163,13 @@ pub async fn launch(
 /// Replaces the running containers that are still in the network stack of the old container of `owner`.
 pub async fn restart_sidecars(
     stack: &Stack<'_>,
-    model: &Value,
+    model: &Model,
     owner: &Subject,
     is_done: impl Fn(&str) -> bool,
     limit: Duration,
 ) -> Result<()> {
     let mut sidecars = Vec::new();
-    for name in names::sidecars(model, &owner.suite) {
+    for name in model.list_sidecars(&owner.suite) {
         let sidecar = Subject {
             suite: name.into(),
             container: container_name(&stack.cx.identity, name),

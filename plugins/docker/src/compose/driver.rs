@@ -23,7 +23,7 @@ use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::Stack;
 use super::startup::Startup;
-use super::stored_file::read_file;
+use super::stored_file::{find_definition, read_file};
 use super::{cleanup, creation, member};
 use crate::containers::volumes::remove_volumes_by_name;
 use crate::containers::{find, volume_marker};
@@ -203,7 +203,11 @@ impl Driver for Compose {
         member::record_service(service, &model, suite, state);
         if state.get(banquet_sdk::NETWORK_OWNER).is_some() {
             // It is replaced together with its owner, in a call that does not have this state.
-            member::record_anonymous_volumes(&engine, cx, &model["services"][suite], state).await?;
+            member::record_anonymous_volumes(&engine, cx, &find_definition(&model, suite), state)
+                .await?;
+        }
+        if service.is_optional {
+            member::dispense_if_failed(&engine, cx, state).await?;
         }
         let startup = self.startup(&engine, cx);
         cx.bounded("the start of the service", startup.finish_creation(state))

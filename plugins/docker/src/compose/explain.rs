@@ -1,10 +1,7 @@
 //! Relates the errors of Compose and of the engine to the user's files and services.
 
 use banquet_sdk::{Error, ErrorKind};
-use banquet_stack::compose::Project;
-use serde_json::Value;
-
-use super::isolation::{items, unescape};
+use banquet_stack::compose::{Model, Project};
 
 pub const PROJECT_LABEL: &str = "com.docker.compose.project";
 
@@ -77,18 +74,23 @@ impl From<StartError> for Error {
 /// Adds the files, the service that the message is about, and advice.
 pub fn failed_start(
     mut error: Error,
-    model: &Value,
+    model: &Model,
     members: &[&str],
     project: &Project,
 ) -> StartError {
     let is_meant = |member: &&&str| {
-        let service = &model["services"][**member];
-        let sources = items(&service["volumes"]).filter(|it| it["type"] == "bind");
-        let texts = sources
-            .map(|it| &it["source"])
-            .chain([&service["image"], &service["container_name"]]);
-        let mut texts = texts.filter_map(Value::as_str);
-        texts.any(|text| has_word(&error.message, &unescape(text)))
+        let Some(service) = model.services.get(**member) else {
+            return false;
+        };
+        let binds = service
+            .volumes
+            .iter()
+            .filter(|mount| mount.host_path().is_some());
+        let mut texts = binds
+            .map(|mount| &mount.source)
+            .chain(&service.image)
+            .chain(&service.container_name);
+        texts.any(|text| has_word(&error.message, text))
     };
     let meant: Vec<&str> = members.iter().filter(is_meant).copied().collect();
     let subject = match meant[..] {
@@ -133,6 +135,7 @@ mod tests {
         let bind =
             |path: &str| json!({"image": "app", "volumes": [{"type": "bind", "source": path}]});
         let model = json!({"services": {"a": bind("/srv"), "b": bind("/srv/missing")}});
+        let model = Model::from_json(model).unwrap();
         let project = Project {
             files: vec!["c.yml".into()],
             ..Project::default()

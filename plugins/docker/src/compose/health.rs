@@ -21,6 +21,10 @@ pub struct Subject {
     pub container: String,
     pub lifetime: Lifetime,
     pub allow_exit: bool,
+    /// Whether it counts as down, and not as a failure, if it exits or is unhealthy.
+    pub is_dispensable: bool,
+    /// Whether it has done its work, so that a command for an upgrade may have removed its container.
+    pub has_finished: bool,
     pub keeps_policy: bool,
     pub max_restarts: Option<u32>,
 }
@@ -41,9 +45,18 @@ impl Subject {
 
     pub(super) async fn inspect(&self, engine: &Engine) -> Result<Finding> {
         let found = find::inspect(engine, &self.container).await?;
-        let Some(found) = found.filter(|it| container::status(it) != Status::Absent) else {
+        let is_present = |found: &ContainerInspectResponse| match container::status(found) {
+            Status::Absent => false,
+            Status::Stopped => !self.has_finished || container::has_ended(found),
+            _ => true,
+        };
+        let Some(found) = found.filter(is_present) else {
             return Ok(Finding {
-                health: Health::Exited("has no container any more".into()),
+                health: if self.has_finished {
+                    Health::Finished
+                } else {
+                    Health::Exited("has no container any more".into())
+                },
                 is_unhealthy: false,
                 has_restart_policy: false,
                 pending_restart: None,
@@ -57,7 +70,7 @@ impl Subject {
         // The engine calls a container unhealthy between two starts. Their number then decides.
         let is_restarting = container::is_restarting(&found);
         let restarts = u32::try_from(found.restart_count.unwrap_or_default()).ok();
-        Ok(Finding {
+        let mut finding = Finding {
             health: if let Some(how) = self.describe_crash_loop(&found) {
                 Health::CrashLoop(how)
             } else if has_ended {
@@ -72,7 +85,15 @@ impl Subject {
                 ![RestartPolicyNameEnum::NO, RestartPolicyNameEnum::EMPTY].contains(&it)
             }),
             pending_restart: restarts.filter(|_| is_restarting),
-        })
+        };
+        if self.is_dispensable {
+            finding.health = match finding.health {
+                Health::Exited(how) | Health::CrashLoop(how) => Health::Down(how),
+                Health::NotReady(how) if finding.is_unhealthy || is_restarting => Health::Down(how),
+                other => other,
+            };
+        }
+        Ok(finding)
     }
 
     /// The engine counts the restarts since the last start that the policy has not made.

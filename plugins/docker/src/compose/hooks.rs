@@ -3,12 +3,12 @@
 
 use banquet_sdk::{Context, Error, Exec, Result, Status};
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_stack::compose::model::{Definition, Hook, Model};
 use banquet_system::process::Collect;
-use serde_json::Value;
 
-use super::isolation::{container_name, entries, items, unescape};
+use super::isolation::container_name;
 use super::settings::Settings;
-use super::stored_file::read_file;
+use super::stored_file::{find_definition, read_file};
 use crate::access::exec::{self, Place};
 use crate::containers::{container, find};
 use crate::engine::client::Engine;
@@ -17,7 +17,7 @@ pub struct Hooks<'a> {
     engine: &'a Engine,
     cx: &'a Context,
     suite: &'a str,
-    definition: Value,
+    definition: Definition,
 }
 
 impl<'a> Hooks<'a> {
@@ -26,35 +26,41 @@ impl<'a> Hooks<'a> {
         Ok(Self::of_member(engine, cx, &model, &cx.identity.suite))
     }
 
-    pub fn of_member(engine: &'a Engine, cx: &'a Context, model: &Value, suite: &'a str) -> Self {
+    pub fn of_member(engine: &'a Engine, cx: &'a Context, model: &Model, suite: &'a str) -> Self {
         Self {
             engine,
             cx,
             suite,
-            definition: model["services"][suite].clone(),
+            definition: find_definition(model, suite),
         }
     }
 
     /// Such a hook needs a container of its own, so it is left to `compose up`.
     pub fn has_pre_start(&self) -> bool {
-        items(&self.definition["pre_start"]).next().is_some()
+        !self.definition.pre_start.is_empty()
     }
 
     /// Another fault can make this hook fail, and the service must stop all the same.
     pub async fn run_pre_stop(&self) -> Result<()> {
-        if let Some(failure) = self.find_failure("pre_stop").await? {
+        if let Some(failure) = self
+            .find_failure("pre_stop", &self.definition.pre_stop)
+            .await?
+        {
             self.cx.note(format!("warning: {}", failure.message)).await;
         }
         Ok(())
     }
 
     pub async fn run_post_start(&self) -> Result<()> {
-        self.find_failure("post_start").await?.map_or(Ok(()), Err)
+        let hooks = &self.definition.post_start;
+        self.find_failure("post_start", hooks)
+            .await?
+            .map_or(Ok(()), Err)
     }
 
-    /// Runs the hooks below `key` until one fails, or the container ends.
-    async fn find_failure(&self, key: &str) -> Result<Option<Error>> {
-        for hook in items(&self.definition[key]) {
+    /// Runs `hooks`, which are below `key`, until one fails, or the container ends.
+    async fn find_failure(&self, key: &str, hooks: &[Hook]) -> Result<Option<Error>> {
+        for hook in hooks {
             if let Err(error) = self.run(key, hook).await {
                 let found = find::inspect(self.engine, &self.container()).await?;
                 let runs = found.is_some_and(|found| container::status(&found) == Status::Running);
@@ -64,19 +70,19 @@ impl<'a> Hooks<'a> {
         Ok(None)
     }
 
-    async fn run(&self, key: &str, hook: &Value) -> Result<()> {
-        let read_text = |value: &Value| value.as_str().map(unescape);
+    async fn run(&self, key: &str, hook: &Hook) -> Result<()> {
+        let variables = hook.environment.iter();
         let place = Place {
-            user: read_text(&hook["user"]),
-            directory: read_text(&hook["working_dir"]),
-            environment: entries(&hook["environment"])
-                .filter_map(|(name, value)| Some(format!("{name}={}", read_text(value)?)))
+            user: hook.user.clone(),
+            directory: hook.working_dir.clone(),
+            environment: variables
+                .filter_map(|(name, value)| Some(format!("{name}={}", value.as_ref()?)))
                 .collect(),
-            is_privileged: hook["privileged"] == true,
+            is_privileged: hook.privileged,
             has_no_input: true,
             ..Place::default()
         };
-        let command = items(&hook["command"]).filter_map(read_text).collect();
+        let command = hook.command.clone();
         let subject = format!("the `{key}` hook of {}", self.suite);
         let limit = self.cx.config::<Settings>()?.start_timeout();
         let container = self.container();

@@ -8,8 +8,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use banquet_sdk::project_copy::{Publisher, ServicePort};
 use banquet_stack::compose::Outline;
+use banquet_stack::compose::model::PortMapping;
 use banquet_system::os::ports::is_privileged;
-use serde_json::{Value, json};
 
 /// Each member gets the first port of a range that no other has.
 pub fn list_ports(outline: &Outline, publishes: bool) -> Vec<ServicePort> {
@@ -20,8 +20,13 @@ pub fn list_ports(outline: &Outline, publishes: bool) -> Vec<ServicePort> {
             .as_deref()
             .is_none_or(|it| !["host", "none"].contains(&it));
         for written in service.ports.iter().filter(|_| has_own_network) {
-            let mut port = ServicePort::default();
-            (port.suite, port.port, port.is_udp) = (member.into(), written.target, written.is_udp);
+            let mut port = ServicePort {
+                suite: member.into(),
+                port: written.target,
+                is_udp: written.is_udp,
+                is_mapped: written.is_mapped,
+                ..ServicePort::default()
+            };
             for number in written.host_ports.clone().into_iter().flatten() {
                 let addresses = loopback_addresses(written.host_address)
                     .into_iter()
@@ -72,31 +77,41 @@ fn loopback_addresses(written: Option<IpAddr>) -> Vec<IpAddr> {
     }
 }
 
-/// Gives the definition of `member` the ports that the engine publishes.
-pub fn add_published(service: &mut Value, member: &str, ports: &[ServicePort]) {
-    let own = ports
-        .iter()
-        .filter(|it| it.suite == member && it.publisher == Publisher::Driver);
-    let published = Vec::from_iter(own.filter_map(|it| {
-        let (host, protocol) = (it.host.first()?, if it.is_udp { "udp" } else { "tcp" });
-        Some(json!({"target": it.port, "host_ip": host.ip(), "published": host.port().to_string(), "protocol": protocol}))
-    }));
-    if !published.is_empty() {
-        service["ports"] = published.into();
-    }
+/// The ports of `member` that the engine publishes. It chooses a free one for UDP if the file fixes none.
+pub fn list_published(member: &str, ports: &[ServicePort]) -> Vec<PortMapping> {
+    let own = ports.iter().filter(|port| port.suite == member);
+    let published = own.filter(|port| {
+        port.publisher == Publisher::Driver || (port.is_udp && port.host.is_empty())
+    });
+    let describe = |port: &ServicePort| {
+        let host = port.host.first();
+        PortMapping {
+            host_ip: Some(
+                host.map_or(Ipv4Addr::LOCALHOST.into(), SocketAddr::ip)
+                    .to_string(),
+            ),
+            target: port.port,
+            published: host.map(|address| address.port().to_string()).into(),
+            protocol: if port.is_udp { "udp" } else { "tcp" }.into(),
+            ..PortMapping::default()
+        }
+    };
+    published.map(describe).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
     fn replicas_share_a_range_and_the_engine_publishes_udp() {
-        let outline = Outline::from_model(&json!({"services": {
+        let model = banquet_stack::compose::Model::from_json(json!({"services": {
             "a": {"scale": 2, "ports": [{"target": 80, "published": "8000-8005", "host_ip": "0.0.0.0"}]},
             "b": {"ports": [{"target": 53, "published": "8000", "protocol": "udp"}]},
         }}));
-        let ports = list_ports(&outline.unwrap(), true);
+        let ports = list_ports(&Outline::from_model(&model.unwrap()).unwrap(), true);
         let found = Vec::from_iter(
             ports
                 .iter()

@@ -1,104 +1,136 @@
-//! Decides which images a cluster builds.
+//! Decides which images a cluster builds, and builds them.
 //!
 //! A test must not run old code, so a service with `build` is always built, unless its `pull_policy`
 //! asks for the published image, and the engine has that and not just an earlier build.
 
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeSet, HashSet};
+use std::time::Duration;
 
-use serde_json::Value;
+use banquet_sdk::{Error, Result};
+use banquet_stack::compose::Model;
+use banquet_system::scratch::Scratch;
 
-use super::isolation::{entries, unescape};
+use super::build_context::Contexts;
+use super::explain::StartError;
+use super::resolved::Resolved;
+use super::settings::Settings;
+use super::stack::Stack;
+use super::stored_file::write_model;
+use crate::engine::client::blocking;
+use crate::images::pull::is_published;
+use crate::images::turn;
 
-/// A service that has both `image` and `build`, and prefers the image.
-pub struct Published {
-    pub service: String,
-    pub image: String,
-    /// Whether an image on the engine is good enough without a pull.
-    pub accepts_local: bool,
-    /// Whether its Dockerfile is on the workstation.
-    pub has_sources: bool,
-}
+const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 
-pub fn list_published(model: &Value) -> Vec<Published> {
-    let with_build =
-        entries(&model["services"]).filter(|(_, service)| service["build"].is_object());
-    let published = with_build.filter_map(|(name, service)| {
-        let accepts_local = match service["pull_policy"].as_str()? {
-            "build" | "never" => return None,
-            policy => ["missing", "if_not_present"].contains(&policy),
-        };
-        Some(Published {
-            service: name.clone(),
-            image: unescape(service["image"].as_str()?),
-            accepts_local,
-            has_sources: has_dockerfile(&service["build"]),
-        })
-    });
-    published.collect()
-}
-
-/// The tags that a build of `member` writes: its own, and those of the services that it has as contexts.
-pub fn list_written_tags<'a>(model: &'a Value, member: &'a str) -> BTreeSet<&'a str> {
-    let (mut tags, mut pending) = (BTreeSet::new(), vec![member]);
-    while let Some(name) = pending.pop() {
-        let service = &model["services"][name];
-        let image = service["image"].as_str().and_then(|it| it.rsplit_once(':'));
-        if service["build"].is_object() && image.is_some_and(|(_, tag)| tags.insert(tag)) {
-            let contexts = entries(&service["build"]["additional_contexts"]);
-            pending.extend(contexts.filter_map(|(_, it)| it.as_str()?.strip_prefix("service:")));
-        }
-    }
-    tags
-}
-
-fn has_dockerfile(build: &Value) -> bool {
-    let context = unescape(build["context"].as_str().unwrap_or_default());
-    let name = unescape(build["dockerfile"].as_str().unwrap_or("Dockerfile"));
-    let context = Path::new(&context);
-    context.is_dir() && (build["dockerfile_inline"].is_string() || context.join(name).is_file())
-}
-
-impl Published {
-    /// Call it if the engine has the image.
-    pub fn remove_build(&self, model: &mut Value) {
-        if let Some(keys) = model["services"][&self.service].as_object_mut() {
-            keys.remove("build");
-            keys.remove("pull_policy");
-        }
-        let reference = format!("service:{}", self.service);
-        for (_, service) in model["services"].as_object_mut().into_iter().flatten() {
-            let contexts = service.pointer_mut("/build/additional_contexts");
-            for (_, context) in contexts
-                .and_then(Value::as_object_mut)
-                .into_iter()
-                .flatten()
+impl Stack<'_> {
+    /// Like Compose, it leaves a service to its `build` if its image cannot be pulled.
+    pub async fn use_published_images(
+        &self,
+        model: &mut Model,
+        resolved: &Resolved,
+        members: &[&str],
+    ) -> Result<()> {
+        let limit = self.cx.config::<Settings>()?.start_timeout();
+        for (name, service) in &resolved.model.services {
+            let (Some(build), Some(image)) = (&service.build, &service.image) else {
+                continue;
+            };
+            let accepts_local = match service.pull_policy.as_deref() {
+                None | Some("build" | "never") => continue,
+                Some(policy) => ["missing", "if_not_present"].contains(&policy),
+            };
+            let exists = || async { self.engine.asked.inspect_image(image).await.is_ok() };
+            let mut all = resolved.outline.members();
+            let is_needed =
+                all.any(|(service, member)| service.name == *name && members.contains(&member));
+            if is_needed && !(accepts_local && exists().await) {
+                self.cx.note(format!("pulling {image}")).await;
+                let origin = &resolved.origin;
+                let program = self.cluster.program().await?;
+                let command = program.command_with_files(&origin.project, &origin.release.root);
+                let arguments = ["pull", "--quiet", "--ignore-pull-failures", "--", name];
+                self.run_on_engine(command, &arguments, limit).await?;
+            }
+            if exists().await
+                && !(build.has_sources() && self.is_earlier_build(name, image, resolved).await?)
             {
-                if *context == reference {
-                    *context = format!("docker-image://{}", self.image).into();
-                }
+                model.remove_build(name);
             }
         }
+        Ok(())
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
+    /// Whether the image was built on this engine, from sources that may have changed since.
+    async fn is_earlier_build(
+        &self,
+        service: &str,
+        image: &str,
+        resolved: &Resolved,
+    ) -> Result<bool> {
+        if is_published(self.engine, self.cx, image).await? {
+            return Ok(false);
+        }
+        if resolved.origin.release.root != self.cx.root {
+            return Ok(true);
+        }
+        // Variables can name the image of another version, whose sources are not in the working tree.
+        let current = self.cluster.resolved(self.cx, &[]).await?;
+        let current = current.model.services.get(service);
+        Ok(current.is_some_and(|service| service.image.as_deref() == Some(image)))
+    }
 
-    use super::*;
-
-    #[test]
-    fn build_also_writes_the_tags_of_its_contexts() {
-        let built =
-            |image, contexts| json!({"image": image, "build": {"additional_contexts": contexts}});
-        let model = json!({"services": {
-            "app": built("own:app", json!({"a": "service:base", "b": "service:db", "c": "/data"})),
-            "base": built("own:base", json!({"cycle": "service:app"})),
-            "other": built("own:other", json!({})),
-            "db": {"image": "redis:7"},
-        }});
-        assert_eq!(list_written_tags(&model, "app"), ["app", "base"].into());
-        assert_eq!(list_written_tags(&model, "other"), ["other"].into());
+    /// Builds the images of `members`, each once, and from contexts without `.kitchen`.
+    pub async fn build(&self, model: &Model, members: &[&str]) -> Result<(), StartError> {
+        let mut images = HashSet::new();
+        let mut members = members.to_vec();
+        members.retain(|member| {
+            let service = model.services.get(*member);
+            service.is_some_and(|service| service.build.is_some() && images.insert(&service.image))
+        });
+        if members.is_empty() {
+            return Ok(());
+        }
+        let scratch = Scratch::of(self.cx)?;
+        let file = scratch.path().join("compose.json");
+        let mut contexts = Contexts::new(&self.cx.kitchen_dir, scratch.path());
+        let mut redirected = model.clone();
+        let names: Vec<String> = members.iter().map(|member| (*member).into()).collect();
+        let copying = blocking(move || {
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            contexts
+                .redirect(&mut redirected, &names)
+                .map(|()| redirected)
+        });
+        let written = copying
+            .await?
+            .and_then(|redirected| write_model(&file, &redirected));
+        written.map_err(|error| Error::from(error).while_doing("copy the context of the build"))?;
+        for member in members {
+            // Clusters share their images, and the containerd store fails one of two builds that write
+            // a tag at once. The tags are sorted, so no two builds wait for each other.
+            let built = model.list_built(&[member]).into_iter();
+            let tags: BTreeSet<&str> = built
+                .filter_map(|name| model.services[name].image.as_ref()?.rsplit(':').next())
+                .collect();
+            let mut turns = Vec::new();
+            for tag in tags {
+                turns.push(turn::take(self.cx, tag).await?);
+            }
+            self.cx
+                .note(format!("building the image of {member}"))
+                .await;
+            let arguments = ["build", "--force-rm", "--", member];
+            let build = || self.run(&file, model, &arguments, BUILD_LIMIT);
+            let built = match build().await {
+                // The classic builder fails if another project removes a cached layer meanwhile.
+                Err(error) if error.message.contains("No such image: sha256:") => build().await,
+                result => result,
+            };
+            if let Err(error) = built {
+                let error = error.while_doing(format!("build the service {member}"));
+                return Err(StartError::in_service(member, error));
+            }
+        }
+        Ok(())
     }
 }

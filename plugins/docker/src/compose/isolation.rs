@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::Identity;
-use banquet_stack::compose::{Outline, Service, find_service_of_container};
-use serde_json::{Map, Value, json};
+use banquet_stack::compose::model::{Definition, Edge, Model, Named};
+use banquet_stack::compose::{Outline, Service};
+use serde_json::{Value, json};
 
 use crate::containers::labels;
 use crate::containers::labels::{Origin, SERVICE_TAG_PREFIX};
@@ -32,85 +33,66 @@ pub fn resource_name(identity: &Identity, name: &str) -> String {
     format!("{}_{name}", project_name(identity))
 }
 
-/// Compose replaces variables in every text of the model.
-pub fn escape(text: &str) -> String {
-    text.replace('$', "$$")
-}
-
-pub fn unescape(text: &str) -> String {
-    text.replace("$$", "$")
-}
-
-pub fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    map.as_object().into_iter().flatten()
-}
-
-pub fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
+/// The facts from which the tag of a built image follows.
+#[derive(Clone, Copy)]
+pub enum Tagging {
+    /// The clusters of a project share the image.
+    ByRecipe,
+    /// The containerd store forgets an image whose tag another cluster moves, and an upgrade must inspect it.
+    ByClusterAndRecipe,
+    /// A build of any release moves the tag, as on a server.
+    ByName,
 }
 
 pub struct Isolation<'a> {
-    pub model: &'a Value,
+    /// Services without an instance in its extension are left out.
+    pub model: &'a Model,
     pub outline: &'a Outline,
     /// That of any member, with the run that has created the cluster.
     pub identity: &'a Identity,
-    /// The instance of each member. Other services are left out.
-    pub instances: &'a BTreeMap<String, String>,
+    pub tagging: Tagging,
 }
 
 impl Isolation<'_> {
-    pub fn apply(&self) -> Value {
+    pub fn apply(&self) -> Model {
         let mut copy = self.model.clone();
-        copy["name"] = project_name(self.identity).into();
-        let members = self.outline.members();
-        let members = members.filter(|(_, member)| self.instances.contains_key(*member));
-        copy["services"] = members
-            .map(|(service, member)| (member, self.member(service, member)))
+        copy.name = project_name(self.identity);
+        copy.services = self
+            .list_members()
+            .map(|(service, member)| (member.into(), self.member(service, member)))
             .collect();
-        for kind in ["networks", "volumes"] {
-            let resources = copy.get_mut(kind).and_then(Value::as_object_mut);
-            for (name, resource) in resources.into_iter().flatten() {
-                self.isolate_resource(name, resource);
+        for (name, resource) in copy.networks.iter_mut().chain(&mut copy.volumes) {
+            if !resource.external {
+                resource.name = resource_name(self.identity, name);
+                add_labels(&mut resource.labels, labels::of_cluster(self.identity));
+                resource
+                    .driver_opts
+                    .shift_remove("com.docker.network.bridge.name");
             }
         }
         copy
     }
 
-    fn isolate_resource(&self, name: &str, resource: &mut Value) {
-        if resource["external"] == true {
-            return;
-        }
-        resource["name"] = resource_name(self.identity, name).into();
-        add_labels(resource, labels::of_cluster(self.identity));
-        if let Some(options) = resource
-            .get_mut("driver_opts")
-            .and_then(Value::as_object_mut)
-        {
-            options.remove("com.docker.network.bridge.name");
-        }
+    fn list_members(&self) -> impl Iterator<Item = (&Service, &str)> {
+        let members = self.outline.members();
+        members.filter(|(_, member)| self.model.kitchen.instances.contains_key(*member))
     }
 
-    fn member(&self, service: &Service, member: &str) -> Value {
-        let original = &self.model["services"][&service.name];
-        let mut copy = original.clone();
-        if let Some(keys) = copy.as_object_mut() {
-            keys.retain(|key, _| {
-                !["ports", "profiles", "scale", "develop"].contains(&key.as_str())
-            });
-        }
-        if let Some(deploy) = copy.get_mut("deploy").and_then(Value::as_object_mut) {
-            deploy.remove("replicas");
-        }
+    fn member(&self, service: &Service, member: &str) -> Definition {
+        let mut copy = self.model.services[&service.name].clone();
+        copy.remove_replicas();
+        copy.profiles.clear();
+        copy.develop = None;
         let identity = Identity {
-            instance: self.instances[member].clone(),
+            instance: self.model.kitchen.instances[member].clone(),
             suite: member.to_owned(),
             ..self.identity.clone()
         };
         let name = container_name(self.identity, member);
-        add_labels(&mut copy, labels::of_container(&identity, &name));
-        copy["container_name"] = name.into();
-        expose_ports(original, &mut copy);
+        add_labels(&mut copy.labels, labels::of_container(&identity, &name));
         self.add_aliases(service, member, &mut copy);
+        copy.container_name = Some(name);
+        expose_ports(&mut copy);
         self.redirect_references(&mut copy);
         self.share_pre_start(service, member, &mut copy);
         self.rename_image(&service.name, &mut copy);
@@ -119,160 +101,151 @@ impl Isolation<'_> {
     }
 
     /// The names under which the container would be known without isolation.
-    fn add_aliases(&self, service: &Service, member: &str, copy: &mut Value) {
-        let number = service
-            .members
-            .iter()
-            .position(|it| it == member)
-            .unwrap_or(0)
-            + 1;
-        let project = self.model["name"].as_str().unwrap_or_default();
-        let default = format!("{project}-{}-{number}", service.name);
-        let written = self.model["services"][&service.name]["container_name"].as_str();
-        let names = [service.name.as_str(), written.unwrap_or(&default)];
-        let networks = copy.get_mut("networks").and_then(Value::as_object_mut);
-        for (network, attachment) in networks.into_iter().flatten() {
+    fn add_aliases(&self, service: &Service, member: &str, copy: &mut Definition) {
+        let index = service.members.iter().position(|other| other == member);
+        let default = format!(
+            "{}-{}-{}",
+            self.model.name,
+            service.name,
+            index.unwrap_or(0) + 1
+        );
+        let names = [
+            service.name.clone(),
+            copy.container_name.clone().unwrap_or(default),
+        ];
+        for (key, attachment) in &mut copy.networks {
             // On a network that others use, these names would draw their traffic.
-            if !service.external_networks.contains(network) {
-                let aliases = items(&attachment["aliases"]).filter_map(Value::as_str);
-                let short: Vec<&str> = aliases.chain(names).collect();
-                let mut all: Vec<String> = short.iter().map(|name| (*name).to_owned()).collect();
-                // The engine also resolves NAME.NETWORK, and the copy's network has another name.
-                if let Some(domain) = self.model["networks"][network]["name"].as_str() {
-                    let host_name = self.model["services"][&service.name]["hostname"].as_str();
-                    let hosts = short.into_iter().chain(host_name);
-                    all.extend(hosts.map(|name| format!("{name}.{domain}")));
-                }
-                attachment["aliases"] = all.into();
+            if service.external_networks.contains(key) {
+                continue;
+            }
+            let aliases = &mut attachment.get_or_insert_default().aliases;
+            aliases.extend(names.clone());
+            // The engine also resolves NAME.NETWORK, and the copy's network has another name.
+            if let Some(network) = self.model.networks.get(key) {
+                let hosts = aliases.clone().into_iter().chain(copy.hostname.clone());
+                aliases.extend(hosts.map(|name| format!("{name}.{}", network.name)));
             }
         }
     }
 
     /// The members of the service `name`.
     fn members_of(&self, name: &str) -> Vec<&str> {
-        let members = self.outline.members();
-        members
-            .filter(|(service, member)| {
-                service.name == name && self.instances.contains_key(*member)
-            })
-            .map(|(_, member)| member)
-            .collect()
+        let members = self
+            .list_members()
+            .filter(|(service, _)| service.name == name);
+        members.map(|(_, member)| member).collect()
     }
 
     /// The first member of `service:NAME`, or of `container:NAME` if the project has that container.
     fn referenced_member(&self, kind: &str, name: &str) -> Option<&str> {
         let (service, index) = match kind {
             "service" => (name, 0),
-            "container" => find_service_of_container(self.model, name)?,
+            "container" => self.model.find_service_of_container(name)?,
             _ => return None,
         };
         self.members_of(service).get(index).copied()
     }
 
-    /// Compose runs `pre_start` once for all replicas, so the first one has it, and the others wait.
-    fn share_pre_start(&self, service: &Service, member: &str, copy: &mut Value) {
-        if let Some(first) = service.members.first().filter(|first| *first != member)
-            && self.instances.contains_key(first)
-            && let Some(keys) = copy.as_object_mut()
-            && keys.remove("pre_start").is_some()
-        {
-            copy["depends_on"][first] = json!({"condition": "service_started"});
+    fn redirect_reference(&self, reference: &mut String) {
+        let parts = reference.split_once(':');
+        if let Some(member) = parts.and_then(|(kind, name)| self.referenced_member(kind, name)) {
+            *reference = format!("service:{member}");
         }
     }
 
-    fn redirect_references(&self, copy: &mut Value) {
-        if let Some(dependencies) = copy.get_mut("depends_on") {
-            let redirected = entries(dependencies).flat_map(|(name, condition)| {
-                self.members_of(name)
-                    .into_iter()
-                    .map(|member| (member, condition.clone()))
-            });
-            *dependencies = redirected.collect();
+    /// Compose runs `pre_start` once for all replicas, so the first one has it, and the others wait.
+    fn share_pre_start(&self, service: &Service, member: &str, copy: &mut Definition) {
+        if let Some(first) = service.members.first().filter(|first| *first != member)
+            && self.model.kitchen.instances.contains_key(first)
+            && !copy.pre_start.is_empty()
+        {
+            copy.pre_start.clear();
+            let edge = Edge {
+                condition: "service_started".into(),
+                ..Edge::default()
+            };
+            copy.depends_on.insert(first.clone(), edge);
         }
-        if let Some(links) = copy.get_mut("links") {
-            let redirected = items(links).filter_map(Value::as_str).flat_map(|link| {
-                let (name, alias) = link.split_once(':').unwrap_or((link, link));
-                self.members_of(name)
-                    .into_iter()
-                    .map(move |member| format!("{member}:{alias}"))
-            });
-            *links = redirected.collect();
+    }
+
+    fn redirect_references(&self, copy: &mut Definition) {
+        for (name, edge) in std::mem::take(&mut copy.depends_on) {
+            let members = self.members_of(&name).into_iter();
+            copy.depends_on
+                .extend(members.map(|member| (member.into(), edge.clone())));
         }
-        for key in ["network_mode", "pid", "ipc"] {
-            let reference = copy[key].as_str().and_then(|it| it.split_once(':'));
-            if let Some(member) =
-                reference.and_then(|(kind, name)| self.referenced_member(kind, name))
-            {
-                copy[key] = format!("service:{member}").into();
-            }
+        for link in std::mem::take(&mut copy.links) {
+            let (name, alias) = link.split_once(':').unwrap_or((&link, &link));
+            let members = self.members_of(name).into_iter();
+            copy.links
+                .extend(members.map(|member| format!("{member}:{alias}")));
         }
-        let sources = copy.get_mut("volumes_from").and_then(Value::as_array_mut);
-        for source in sources.into_iter().flatten() {
-            let text = source.as_str().unwrap_or_default();
-            let (kind, rest) = text
-                .strip_prefix("container:")
-                .map_or(("service", text), |it| ("container", it));
+        for mode in [&mut copy.network_mode, &mut copy.pid, &mut copy.ipc]
+            .into_iter()
+            .flatten()
+        {
+            self.redirect_reference(mode);
+        }
+        for source in &mut copy.volumes_from {
+            let (kind, rest) = match source.strip_prefix("container:") {
+                Some(rest) => ("container", rest),
+                None => ("service", source.as_str()),
+            };
             let (name, mode) = rest.split_at(rest.find(':').unwrap_or(rest.len()));
             if let Some(member) = self.referenced_member(kind, name) {
-                *source = format!("{member}{mode}").into();
+                *source = format!("{member}{mode}");
             }
         }
     }
 
     /// A build must not move a tag that the user's own project or another copy runs. Services that
     /// only name the image of another service's build get that build too.
-    fn rename_image(&self, name: &str, copy: &mut Value) {
-        let builder = match copy["image"].as_str() {
-            _ if copy["build"].is_object() => Some(name),
-            image => image.and_then(|image| find_builder(self.model, image)),
+    fn rename_image(&self, name: &str, copy: &mut Definition) {
+        let builder = match &copy.image {
+            _ if copy.build.is_some() => Some(name),
+            image => image
+                .as_ref()
+                .and_then(|image| self.model.find_builder(image)),
         };
         let Some(builder) = builder else {
             return;
         };
-        let mut build = self.model["services"][builder]["build"].clone();
-        let hash = self.hash_recipe(builder);
-        if let Some(keys) = build.as_object_mut() {
-            keys.remove("tags");
+        let mut build = self.model.services[builder]
+            .build
+            .clone()
+            .unwrap_or_default();
+        build.tags.clear();
+        for context in build.additional_contexts.values_mut() {
+            self.redirect_reference(context);
         }
-        let contexts = build
-            .get_mut("additional_contexts")
-            .and_then(Value::as_object_mut);
-        for context in contexts.into_iter().flat_map(Map::values_mut) {
-            let reference = context.as_str().and_then(|it| it.split_once(':'));
-            if let Some(member) =
-                reference.and_then(|(kind, name)| self.referenced_member(kind, name))
-            {
-                *context = format!("service:{member}").into();
-            }
-        }
-        copy["image"] = self.name_image(builder).into();
+        let hash = self.hash_tag(builder);
         let origin = Origin {
             project: self.identity.project.clone(),
             platform: None,
             source: hash.clone(),
             recipe: Some(hash),
         };
-        add_labels(&mut build, labels::of_image(&origin));
-        copy["build"] = build;
-        copy["pull_policy"] = "never".into();
+        add_labels(&mut build.labels, labels::of_image(&origin));
+        copy.image = Some(self.name_image(builder));
+        copy.build = Some(build);
+        if copy.pull_policy.as_deref() != Some("build") {
+            copy.pull_policy = Some("never".into());
+        }
     }
 
     /// Hooks and mounts can name a built image too.
-    fn rename_other_images(&self, copy: &mut Value) {
-        for (list, key) in [("pre_start", "image"), ("volumes", "source")] {
-            for item in copy
-                .get_mut(list)
-                .and_then(Value::as_array_mut)
-                .into_iter()
-                .flatten()
-            {
-                if (key == "image" || item["type"] == "image")
-                    && let Some(builder) = item[key]
-                        .as_str()
-                        .and_then(|image| find_builder(self.model, image))
-                {
-                    item[key] = self.name_image(builder).into();
-                }
+    fn rename_other_images(&self, copy: &mut Definition) {
+        let of_hooks = copy
+            .pre_start
+            .iter_mut()
+            .filter_map(|hook| hook.image.as_mut());
+        let mounts = copy
+            .volumes
+            .iter_mut()
+            .filter(|mount| mount.kind == "image");
+        for image in of_hooks.chain(mounts.map(|mount| &mut mount.source)) {
+            if let Some(builder) = self.model.find_builder(image) {
+                *image = self.name_image(builder);
             }
         }
     }
@@ -282,54 +255,44 @@ impl Isolation<'_> {
         let name = labels::host_name(builder);
         format!(
             "{repository}:{SERVICE_TAG_PREFIX}{name}-{}",
-            self.hash_recipe(builder)
+            self.hash_tag(builder)
         )
     }
 
-    fn hash_recipe(&self, builder: &str) -> String {
-        let service = &self.model["services"][builder];
-        let recipe = json!([service["build"], service["platform"]]).to_string();
-        blake3::hash(recipe.as_bytes()).to_hex()[..16].to_owned()
+    fn hash_tag(&self, builder: &str) -> String {
+        let service = &self.model.services[builder];
+        let cluster = project_name(self.identity);
+        let facts = match self.tagging {
+            Tagging::ByRecipe => json!([service.build, service.platform]),
+            Tagging::ByClusterAndRecipe => json!([cluster, service.build, service.platform]),
+            Tagging::ByName => json!([cluster, service.image]),
+        };
+        blake3::hash(facts.to_string().as_bytes()).to_hex()[..16].to_owned()
     }
 }
 
-/// The service whose build makes `image`. Without a name, Compose calls an image `PROJECT-SERVICE`.
-fn find_builder<'a>(model: &'a Value, image: &str) -> Option<&'a str> {
-    let project = model["name"].as_str().unwrap_or_default();
-    let (builder, _) = entries(&model["services"]).find(|(name, service)| {
-        let default = format!("{project}-{name}");
-        let own = service["image"].as_str().unwrap_or(&default);
-        service["build"].is_object()
-            && own.trim_end_matches(":latest") == image.trim_end_matches(":latest")
-    })?;
-    Some(builder)
-}
-
-/// Proxies such as Traefik find the port of a service among its exposed ones.
-fn expose_ports(original: &Value, copy: &mut Value) {
-    let published = items(&original["ports"]).map(|port| {
-        let protocol = port["protocol"].as_str().unwrap_or("tcp");
-        Value::from(format!("{}/{protocol}", port["target"]))
-    });
-    let mut exposed: Vec<Value> = items(&original["expose"]).cloned().collect();
-    for port in published {
-        if !exposed.contains(&port) {
-            exposed.push(port);
+/// Replaces `ports` by `expose`. Proxies such as Traefik find the port of a service there.
+fn expose_ports(copy: &mut Definition) {
+    // The engine refuses exposed ports on a shared network stack.
+    let is_shared = copy
+        .network_mode
+        .as_ref()
+        .is_some_and(|mode| mode.contains(':'));
+    for port in std::mem::take(&mut copy.ports) {
+        let protocol = if port.protocol.is_empty() {
+            "tcp"
+        } else {
+            &port.protocol
+        };
+        let exposed = Value::from(format!("{}/{protocol}", port.target));
+        if !is_shared && !copy.expose.contains(&exposed) {
+            copy.expose.push(exposed);
         }
     }
-    // The engine refuses exposed ports on a shared network stack.
-    let is_shared = original["network_mode"]
-        .as_str()
-        .is_some_and(|mode| mode.contains(':'));
-    if !exposed.is_empty() && !is_shared {
-        copy["expose"] = exposed.into();
-    }
 }
 
-fn add_labels(target: &mut Value, labels: HashMap<String, String>) {
-    for (label, value) in BTreeMap::from_iter(labels) {
-        target["labels"][label] = escape(&value).into();
-    }
+fn add_labels(target: &mut Named<String>, labels: HashMap<String, String>) {
+    target.extend(BTreeMap::from_iter(labels));
 }
 
 #[cfg(test)]
@@ -348,17 +311,19 @@ mod tests {
     }
 
     fn isolate(model: &Value, project: &str) -> Value {
-        let outline = Outline::from_model(model).unwrap();
+        let mut model = Model::from_json(model.clone()).unwrap();
+        let outline = Outline::from_model(&model).unwrap();
         let members = outline
             .members()
-            .map(|(_, it)| (it.to_owned(), format!("i-{it}")));
-        Isolation {
-            model,
+            .map(|(_, member)| (member.to_owned(), format!("i-{member}")));
+        model.kitchen.instances = members.collect();
+        let isolation = Isolation {
+            model: &model,
             outline: &outline,
             identity: &identity(project),
-            instances: &members.collect(),
-        }
-        .apply()
+            tagging: Tagging::ByRecipe,
+        };
+        isolation.apply().to_json()
     }
 
     #[test]
@@ -412,7 +377,7 @@ mod tests {
             },
         }});
         let lb = &isolate(&model, "p")["services"]["lb"];
-        let dependencies: Vec<_> = entries(&lb["depends_on"]).map(|(name, _)| name).collect();
+        let dependencies: Vec<_> = lb["depends_on"].as_object().unwrap().keys().collect();
         assert_eq!(dependencies, ["web-1", "web-2"]);
         assert_eq!(lb["links"], json!(["web-1:backend", "web-2:backend"]));
         let shared = json!([lb["network_mode"], lb["pid"], lb["ipc"]]);

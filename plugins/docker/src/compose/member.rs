@@ -2,14 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use banquet_sdk::project_copy::{IMAGE_PORTS, IS_EXPLORATION};
-use banquet_sdk::{Context, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS};
+use banquet_sdk::project_copy::{IMAGE_PORTS, IS_DISPENSED, IS_EXPLORATION};
+use banquet_sdk::{
+    Context, Health, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS,
+};
+use banquet_stack::compose::model::{Definition, Model};
 use banquet_stack::compose::{Lifetime, Service};
 use bollard::models::ContainerInspectResponse;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::health::Subject;
-use super::isolation::{container_name, entries, items, resource_name};
+use super::isolation::{container_name, resource_name};
 use super::mounts::policy::Source;
 use super::resolved::Resolved;
 use super::settings::Settings;
@@ -27,6 +30,8 @@ const LIFETIME: &str = "compose_lifetime";
 pub const RECREATED: &str = "compose_recreated";
 /// The container was shut down in order, and has not been started since.
 pub const SHUT_DOWN: &str = "compose_shut_down";
+/// The service has done its work, so a command for an upgrade may remove its container.
+pub const HAS_FINISHED: &str = "compose_has_finished";
 /// Anonymous volumes that a new container has taken over. The engine does not remove those with it.
 const INHERITED_VOLUMES: &str = "compose_volumes";
 
@@ -47,9 +52,13 @@ pub fn announce(
 pub fn record_resources(cx: &Context, resolved: &Resolved, state: &mut State) -> Result<()> {
     let policy = cx.config::<Settings>()?.policy(cx)?;
     let sources = policy.sources_to_copy(&resolved.outline);
-    let written = entries(&resolved.model["networks"]).chain(entries(&resolved.model["volumes"]));
+    let written = resolved
+        .model
+        .networks
+        .keys()
+        .chain(resolved.model.volumes.keys());
     let keys = written
-        .map(|(key, _)| key.clone())
+        .cloned()
         .chain(sources.iter().map(Source::copy_name));
     add_names(
         state,
@@ -65,8 +74,7 @@ fn add_names(state: &mut State, key: &str, names: impl Iterator<Item = String>) 
 }
 
 fn stored_names(state: &State, key: &str) -> Vec<String> {
-    let names = state.get(key).into_iter().flat_map(items);
-    names.filter_map(Value::as_str).map(String::from).collect()
+    serde_json::from_value(state.get(key).cloned().unwrap_or_default()).unwrap_or_default()
 }
 
 /// Records that the container exists. Its name serves as its id, because that survives an update.
@@ -74,12 +82,12 @@ pub fn record_container(cx: &Context, state: &mut State) {
     state.set(ID, container_name(&cx.identity, &cx.identity.suite));
 }
 
-pub fn record_service(service: &Service, model: &Value, suite: &str, state: &mut State) {
+pub fn record_service(service: &Service, model: &Model, suite: &str, state: &mut State) {
     state.set(LIFETIME, json!(service.lifetime));
     if !service.published_ports.is_empty() {
         state.set(UNPUBLISHED_PORTS, json!(service.published_ports));
     }
-    match names::network_owner(&model["services"], suite) {
+    match model.find_network_owner(suite) {
         Some(owner) => state.set(NETWORK_OWNER, owner),
         None => drop(state.remove(NETWORK_OWNER)),
     }
@@ -113,7 +121,7 @@ pub async fn record_addresses(
 pub async fn record_anonymous_volumes(
     engine: &Engine,
     cx: &Context,
-    service: &Value,
+    service: &Definition,
     state: &mut State,
 ) -> Result<Option<ContainerInspectResponse>> {
     let Some(found) =
@@ -133,11 +141,13 @@ pub async fn record_anonymous_volumes(
 pub async fn list_anonymous_volumes(
     engine: &Engine,
     found: &ContainerInspectResponse,
-    service: &Value,
+    service: &Definition,
 ) -> Result<Volumes> {
     let is_named = |target: &str| {
-        items(&service["volumes"])
-            .any(|mount| mount["target"] == target && mount["source"].is_string())
+        service
+            .volumes
+            .iter()
+            .any(|mount| mount.target == target && !mount.source.is_empty())
     };
     let mounts = found.mounts.iter().flatten().cloned();
     let mut volumes: Volumes = mounts
@@ -173,9 +183,26 @@ pub fn subject(cx: &Context, state: &State) -> Result<Subject> {
         container: container_name(&cx.identity, &cx.identity.suite),
         lifetime: lifetime.and_then(Result::ok).unwrap_or(Lifetime::Unknown),
         allow_exit: settings.allows_exit(cx),
+        is_dispensable: state.get(IS_DISPENSED).is_some(),
+        has_finished: state.get(HAS_FINISHED).is_some(),
         keeps_policy: settings.keeps_restart_policy(cx),
         max_restarts: settings.max_restarts.filter(|_| !is_exploration),
     })
+}
+
+/// Call it after the start of a service that no other one requires. If that start has failed, the cluster does without it.
+pub async fn dispense_if_failed(engine: &Engine, cx: &Context, state: &mut State) -> Result<()> {
+    state.set(IS_DISPENSED, true);
+    if let Health::Down(how) = subject(cx, state)?.health(engine).await? {
+        let suite = &cx.identity.suite;
+        cx.note(format!(
+            "warning: the cluster runs without the optional service {suite}, which {how}"
+        ))
+        .await;
+    } else {
+        state.remove(IS_DISPENSED);
+    }
+    state.checkpoint()
 }
 
 /// Removes the keys that the driver `docker` does not know.
@@ -186,6 +213,8 @@ pub fn forget(state: &mut State) -> Result<()> {
         LIFETIME,
         RECREATED,
         SHUT_DOWN,
+        HAS_FINISHED,
+        IS_DISPENSED,
         INHERITED_VOLUMES,
         NETWORK_OWNER,
         UNPUBLISHED_PORTS,

@@ -4,6 +4,7 @@
 mod build_context;
 mod cleanup;
 mod creation;
+mod definition;
 mod driver;
 mod explain;
 mod guard;
@@ -16,6 +17,7 @@ mod member;
 mod monitor;
 mod mounts;
 mod names;
+mod on_demand;
 mod outlines;
 mod output;
 mod own_project;

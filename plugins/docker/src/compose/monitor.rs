@@ -17,7 +17,8 @@ impl Monitor for ServiceMonitor {
         let mut reading = self.0.read(cx, state).await?;
         let is_finished_job =
             service.lifetime != Lifetime::Server && reading.ending == Some(Ending::Exit(0));
-        reading.may_exit = service.allow_exit || is_finished_job;
+        reading.may_exit =
+            service.allow_exit || service.is_dispensable || service.has_finished || is_finished_job;
         reading.is_presumed_job =
             is_finished_job && service.lifetime == Lifetime::Unknown && !service.allow_exit;
         Ok(reading)

@@ -95,7 +95,7 @@ impl ProjectCopy for Compose {
         options: GuardOptions<'_>,
     ) -> Result<Box<dyn CommandGuard>> {
         Ok(Box::new(
-            EngineGuard::start(&self.docker, cx, state, options).await?,
+            EngineGuard::start(self, cx, state, options).await?,
         ))
     }
 }

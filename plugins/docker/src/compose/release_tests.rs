@@ -6,10 +6,9 @@ use banquet_sdk::{Context, Identity, Section};
 use banquet_test_kit::releases::{assert_read_whole, contains, recorded_stores};
 use serde_json::{Value, json};
 
-use super::isolation::unescape;
 use super::mounts::copies::Copies;
 use super::releases::notes::Notes;
-use super::stored_file::{EXTENSION, require_file};
+use super::stored_file::require_file;
 
 /// `file` is in the directory `.kitchen/clusters/CLUSTER` of a project.
 fn build_context(file: &Path) -> Context {
@@ -29,7 +28,7 @@ fn models_are_read_whole() {
         "compose-release",
     ] {
         assert_read_whole(store, "compose.json", |file| {
-            require_file(&build_context(file)).unwrap()
+            require_file(&build_context(file)).unwrap().to_json()
         });
     }
 }
@@ -39,8 +38,7 @@ fn private_copies_are_read_whole() {
     for folder in recorded_stores("compose-release") {
         let cx = build_context(&folder.join(".kitchen/clusters/pair-p/compose.json"));
         let model = require_file(&cx).unwrap();
-        let text = unescape(model[EXTENSION]["copies"].as_str().unwrap());
-        let stored: Value = text.parse().unwrap();
+        let stored: Value = model.kitchen.copies.parse().unwrap();
         let read = json!(Copies::read(&model));
         assert!(contains(&read, &stored), "{stored} became {read}");
     }

@@ -5,13 +5,13 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Result, State};
+use banquet_stack::compose::model::Definition;
 use bollard::query_parameters::RenameContainerOptions;
-use serde_json::Value;
 
-use super::isolation::{container_name, entries};
+use super::isolation::container_name;
 use super::stack::Stack;
-use super::stored_file::require_file;
-use super::{cleanup, member, names, restart_policy};
+use super::stored_file::{find_definition, require_file};
+use super::{cleanup, member, restart_policy};
 use crate::containers::anonymous_volumes::announce_volumes;
 use crate::containers::{container, find, remove, replace};
 use crate::engine::client::Engine;
@@ -28,14 +28,14 @@ pub async fn recreate(
 ) -> Result<()> {
     let (cx, engine) = (stack.cx, stack.engine);
     let (model, suite) = (require_file(cx)?, cx.identity.suite.as_str());
-    let sidecars = Vec::from_iter(names::sidecars(&model, suite));
+    let sidecars = model.list_sidecars(suite);
     let was_interrupted = state.get(replace::REPLACING).is_some();
     if was_interrupted {
         for member in [&[suite], &sidecars[..]].concat() {
             resolve_duplicate(engine, cx, &container_name(&cx.identity, member)).await?;
         }
     }
-    let service = &model["services"][suite];
+    let service = &find_definition(&model, suite);
     if let Some(old) = member::record_anonymous_volumes(engine, cx, service, state).await? {
         let volumes = member::list_anonymous_volumes(engine, &old, service).await?;
         announce_volumes(engine, cx, &old, &volumes, drops_volumes).await;
@@ -77,12 +77,15 @@ pub async fn recreate(
 pub async fn release_fixed_addresses(
     engine: &Engine,
     cx: &Context,
-    service: &Value,
+    service: &Definition,
     state: &mut State,
 ) -> Result<()> {
-    let fixed: Vec<IpAddr> = entries(&service["networks"])
-        .flat_map(|(_, it)| [&it["ipv4_address"], &it["ipv6_address"]])
-        .filter_map(|it| it.as_str()?.parse().ok())
+    let fixed: Vec<IpAddr> = service
+        .networks
+        .values()
+        .flatten()
+        .flat_map(|attachment| [&attachment.ipv4_address, &attachment.ipv6_address])
+        .filter_map(|address| address.as_ref()?.parse().ok())
         .collect();
     placeholders::release(engine, cx, state, &fixed).await
 }

@@ -5,25 +5,31 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use banquet_sdk::releases::HAS_COMMAND;
 use banquet_sdk::{Context, Result};
-use banquet_stack::compose::{Outline, Program, ProjectRelease, read_outline};
+use banquet_stack::compose::{Model, Outline, Program, ProjectRelease, read_outline};
 use banquet_stack::release::{Code, CodeReader, Mapping};
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
 use super::mounts::rewrite::replace_networks;
 use super::releases::manifest::Manifest;
-use super::releases::relocation::{relocate, rename_files};
+use super::releases::mounted_code::copy_read_only_code;
+use super::releases::relocation::relocate;
 use super::secrets;
 use super::settings::Settings;
 use super::shared_originals::read_cluster_policy;
+use super::stored_file::read_file;
 use crate::engine::client::{blocking, lock};
 
 #[derive(Debug)]
 pub struct Resolved {
     pub origin: ProjectRelease,
     /// Its mounts have the paths of the working tree.
-    pub model: Value,
+    pub model: Model,
+    /// The key `services` as Compose has printed it.
+    pub printed: Value,
+    pub has_one_checkout: bool,
     pub outline: Outline,
     pub warnings: Vec<String>,
     reader: OnceCell<CodeReader>,
@@ -34,8 +40,14 @@ impl Resolved {
     pub async fn read(program: &Program, cx: &Context, origin: ProjectRelease) -> Result<Self> {
         let settings: Settings = cx.config()?;
         let ProjectRelease { release, project } = &origin;
-        let (mut model, warnings) = program.resolve(project, &release.root).await?;
-        let mut values = program.read_secrets(project, &release.root, &model).await?;
+        let (json, warnings) = program.resolve(project, &release.root).await?;
+        let printed = json["services"].clone();
+        let mut model = Model::from_json(json)?;
+        let releases = settings.list_releases(cx);
+        // The copy is read with the variables of the working tree.
+        program
+            .fill_values(project, &release.root, &mut model, !releases.is_empty())
+            .await?;
         let mut current = Outline::default();
         if !release.words.is_empty() {
             current = read_outline(settings.project(cx)?, &cx.root)?;
@@ -44,16 +56,24 @@ impl Resolved {
                 &Mapping::new(release, &cx.root),
                 &current.volumes,
             );
-            rename_files(&mut model, &release.name(), &mut values);
         }
-        secrets::store_values(&mut model, values);
+        secrets::name_variables(&mut model);
         let policy = read_cluster_policy(cx, &settings, &Outline::from_model(&model)?)?;
         replace_networks(&mut model, &policy);
         let mut outline = Outline::from_model(&model)?;
         outline.align_with(&current);
+        let has_one_checkout = match read_file(cx)? {
+            Some(stored) => stored.kitchen.has_one_checkout,
+            None => cx.environment.get(HAS_COMMAND).is_some(),
+        };
+        if has_one_checkout {
+            copy_read_only_code(&mut outline, &model, releases, &cx.root);
+        }
         Ok(Self {
             origin,
             model,
+            printed,
+            has_one_checkout,
             outline,
             warnings,
             reader: OnceCell::new(),

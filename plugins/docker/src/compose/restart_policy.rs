@@ -3,11 +3,10 @@
 
 use banquet_sdk::{Context, Result};
 use bollard::models::{ContainerUpdateBody, RestartPolicy, RestartPolicyNameEnum as Name};
-use serde_json::Value;
 
 use super::isolation::container_name;
 use super::settings::Settings;
-use super::stored_file::read_file;
+use super::stored_file::{find_definition, read_file};
 use crate::engine::client::Engine;
 
 /// The name of a policy, and its most attempts. Zero means no limit.
@@ -21,7 +20,14 @@ pub fn is_kept(cx: &Context) -> Result<bool> {
 
 fn read_defined(cx: &Context) -> Result<Policy> {
     let model = read_file(cx)?.unwrap_or_default();
-    Ok(read(&model["services"][&cx.identity.suite]))
+    Ok(
+        match find_definition(&model, &cx.identity.suite).read_restart_policy() {
+            ("always" | "any", _) => (Name::ALWAYS, 0),
+            ("unless-stopped", _) => (Name::UNLESS_STOPPED, 0),
+            ("on-failure", attempts) => (Name::ON_FAILURE, attempts.unwrap_or_default()),
+            _ => OFF,
+        },
+    )
 }
 
 /// A service with `allow_exit` or `restart: keep` always keeps its policy.
@@ -50,23 +56,4 @@ pub async fn set(engine: &Engine, container: &str, (name, attempts): Policy) -> 
     };
     let updated = engine.asked.update_container(container, update).await;
     updated.map_err(engine.doing(&format!("change the restart policy of {container}")))
-}
-
-/// As in Compose, `deploy.restart_policy` overrides `restart`.
-fn read(service: &Value) -> Policy {
-    let deployed = &service["deploy"]["restart_policy"];
-    let text = if deployed.is_object() {
-        &deployed["condition"]
-    } else {
-        &service["restart"]
-    };
-    let text = text.as_str().unwrap_or_default();
-    let (name, attempts) = text.split_once(':').unwrap_or((text, ""));
-    let attempts = deployed["max_attempts"].as_i64().or(attempts.parse().ok());
-    match name {
-        "always" | "any" => (Name::ALWAYS, 0),
-        "unless-stopped" => (Name::UNLESS_STOPPED, 0),
-        "on-failure" => (Name::ON_FAILURE, attempts.unwrap_or_default()),
-        _ => OFF,
-    }
 }

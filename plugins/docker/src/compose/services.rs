@@ -6,14 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_macros::async_trait;
-use banquet_sdk::project_copy::ProjectCopy;
+use banquet_sdk::project_copy::{IS_DISPENSED, ProjectCopy};
 use banquet_sdk::releases::{Release, Releases};
 use banquet_sdk::{Changes, Context, Health, OutputPosition, Result, Section, Services, State};
+use banquet_stack::compose::model::Definition;
 use banquet_stack::compose::{Project, ProjectRelease};
 use serde_json::Value;
 
 use super::driver::Compose;
-use super::isolation::{container_name, escape};
+use super::isolation::container_name;
 use super::mounts::memory;
 use super::mounts::policy::Policy;
 use super::mounts::refresh::Refresh;
@@ -22,7 +23,7 @@ use super::releases::mounted_code::list_mounted_paths;
 use super::resolved::Resolved;
 use super::settings::{Settings, Update, no_service};
 use super::stack::Stack;
-use super::stored_file::{read_file, require_file};
+use super::stored_file::{find_definition, read_file, require_file};
 use super::{creation, member, names, output, probe, replacement, secrets};
 use crate::containers::find;
 
@@ -192,16 +193,19 @@ async fn update_member(
     let suite = cx.identity.suite.as_str();
     let stored = require_file(cx)?;
     let old = member::subject(cx, state)?;
-    let old_id = member::record_anonymous_volumes(engine, cx, &stored["services"][suite], state)
-        .await?
-        .and_then(|old| old.id);
+    let old_id =
+        member::record_anonymous_volumes(engine, cx, &find_definition(&stored, suite), state)
+            .await?
+            .and_then(|old| old.id);
     let had_ended = !matches!(
         old.health(engine).await?,
         Health::Ready | Health::NotReady(_)
     );
     let resolved = stack.cluster.resolve(cx, origin).await?;
     stack.cluster.keep_update(suite, resolved.clone());
-    state.remove(member::RECREATED);
+    for key in [member::RECREATED, member::HAS_FINISHED, IS_DISPENSED] {
+        state.remove(key);
+    }
     member::record_resources(cx, &resolved, state)?;
     state.checkpoint()?;
     let model = stack
@@ -215,7 +219,7 @@ async fn update_member(
         suite,
         state,
     );
-    replacement::release_fixed_addresses(engine, cx, &model["services"][suite], state).await?;
+    replacement::release_fixed_addresses(engine, cx, &model.services[suite], state).await?;
     let (subjects, limit) = ([member::subject(cx, state)?], settings.start_timeout());
     let options: &[&str] = if has_new_files {
         &["--force-recreate"]
@@ -239,7 +243,7 @@ async fn update_member(
 async fn refresh_files(stack: &Stack<'_>, resolved: &Resolved, policy: &Policy) -> Result<bool> {
     let suite = &stack.cx.identity.suite;
     let mounts = list_mounted_paths(resolved, policy, suite).into_iter();
-    let paths: Vec<_> = mounts.map(|(_, path, _)| path).collect();
+    let paths: Vec<_> = mounts.map(|mounted| mounted.path).collect();
     let refresh = Refresh {
         cx: stack.cx,
         helper: stack.file_helper(),
@@ -251,14 +255,16 @@ async fn refresh_files(stack: &Stack<'_>, resolved: &Resolved, policy: &Policy) 
         .is_some())
 }
 
-fn apply(update: &Update, service: &mut Value) {
+fn apply(update: &Update, service: &mut Definition) {
     for (name, value) in &update.environment {
-        service["environment"][name] = escape(&value.0).into();
+        service
+            .environment
+            .insert(name.clone(), Some(value.0.clone()));
     }
-    if let (Some(image), Some(keys)) = (&update.image, service.as_object_mut()) {
-        if keys.remove("build").is_some() {
-            keys.remove("pull_policy");
+    if update.image.is_some() {
+        if service.build.take().is_some() {
+            service.pull_policy = None;
         }
-        keys.insert("image".into(), escape(image).into());
+        service.image.clone_from(&update.image);
     }
 }

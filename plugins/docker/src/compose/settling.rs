@@ -13,7 +13,7 @@ use crate::engine::client::Engine;
 
 const POLL: Duration = Duration::from_millis(100);
 /// More restarts before a service is ready are a crash loop. With the engine's growing pauses, they take half a minute.
-const START_RESTARTS: u32 = 8;
+pub const START_RESTARTS: u32 = 8;
 
 /// How long a wait bears with a service that restarts, if it has no `max_restarts`.
 #[derive(Clone, Copy)]

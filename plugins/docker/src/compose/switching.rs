@@ -5,10 +5,10 @@ use banquet_sdk::{Context, Power, Result, State, Status};
 use super::driver::Compose;
 use super::hooks::Hooks;
 use super::isolation::container_name;
+use super::member;
 use super::probe::read_start_time;
 use super::settings::Settings;
 use super::stored_file::{read_file, require_file};
-use super::{member, names};
 use crate::containers::power::switch;
 use crate::containers::{container, find};
 use crate::engine::client::Engine;
@@ -88,7 +88,7 @@ impl Compose {
         is_orderly: bool,
     ) -> Result<()> {
         let model = read_file(cx)?.unwrap_or_default();
-        for sidecar in names::sidecars(&model, &cx.identity.suite) {
+        for sidecar in model.list_sidecars(&cx.identity.suite) {
             let name = container_name(&cx.identity, sidecar);
             let found = find::inspect(engine, &name).await?;
             let owner =

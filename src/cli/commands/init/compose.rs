@@ -166,6 +166,7 @@ mod tests {
             files: vec!["my stack.yml".into()],
             ..Project::default()
         };
+        let model = banquet_stack::compose::Model::from_json(model).unwrap();
         let text = render(&project, &Outline::from_model(&model).unwrap());
         assert!(
             text.starts_with("compose:\n  files: [\"my stack.yml\"]\n"),

@@ -37,7 +37,11 @@ pub(super) fn add(
     for (service, member) in &members {
         suites.push(Node::map(builder.suite(service, member)?, span));
     }
-    let default_steps = default_steps(&suites);
+    let mut default_steps = default_steps(&suites);
+    // Its creation has waited for it, and has accepted a failure.
+    for (_, member) in members.iter().filter(|(service, _)| service.is_optional) {
+        default_steps.retain(|step| *step != format!("wait {member}"));
+    }
     for other in items(tree, "suites") {
         if name_of(other).is_none_or(|name| !seen.contains(name)) {
             builder.check_other_suite(other, &seen)?;

@@ -14,7 +14,8 @@ fn expanded(text: &str) -> Result<Json, Problem> {
     let read = |project: &Project| {
         let replicas = project.environment.get("REPLICAS");
         let scale: u64 = replicas.map_or(2, |it| it.parse().unwrap());
-        Outline::from_model(&json!({"services": {"db": {}, "web": {"scale": scale}}}))
+        let model = json!({"services": {"db": {}, "web": {"scale": scale}}});
+        Outline::from_model(&banquet_stack::compose::Model::from_json(model)?)
     };
     expand_with(&mut tree, root, &[], &read, &sources, &mut problems);
     // The files do not exist, so they use no variable.

@@ -331,6 +331,7 @@ impl<'a> Lab<'a> {
         let mut control = shared.options.control.clone();
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
         control.has_private_ports = shared.has_private_ports.get();
+        control.expects_upgrade_command = shared.stack.settings.upgrade_command.is_some();
         control.search_cache = search_cache;
         let options = run::Options {
             seed: shared.stack.settings.seed(),

@@ -39,6 +39,14 @@ impl<'a> Machine<'a> {
         .await
     }
 
+    /// Whether the service is optional, and has failed at its start.
+    pub(crate) fn is_dispensed(&self) -> bool {
+        self.member
+            .state()
+            .get(banquet_sdk::project_copy::IS_DISPENSED)
+            .is_some()
+    }
+
     pub(crate) fn is_exit_awaited(&self) -> bool {
         self.job.services.is_exit_awaited(&self.instance().suite)
     }
@@ -77,5 +85,17 @@ impl<'a> Machine<'a> {
 
     pub(crate) fn is_service_updating(&self) -> bool {
         self.job.services.is_updating(&self.instance().suite)
+    }
+}
+
+impl super::handles::StepContext<'_> {
+    /// Whether the step stands for one member of a line that names several, such as `wait all`.
+    pub(crate) fn is_one_of_several(&self) -> bool {
+        let parent = self
+            .scope
+            .step
+            .split_last()
+            .and_then(|(_, path)| self.job.task.cluster.as_ref()?.node_at(path));
+        matches!(parent, Some(crate::matrix::StepNode::Block(block)) if block.origin == self.step.origin)
     }
 }

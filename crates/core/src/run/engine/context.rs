@@ -182,6 +182,10 @@ fn add_service_variables(job: &Job<'_>, cx: &mut Context) {
     if job.run.control.is_exploration() {
         cx.environment.insert(IS_EXPLORATION, "1");
     }
+    if job.services.has_upgrade_command.get() == Some(&true) {
+        cx.environment
+            .insert(banquet_sdk::releases::HAS_COMMAND, "1");
+    }
     if job.ports.has_host_ports() {
         cx.environment.insert(HAS_HOST_PORTS, "1");
     }

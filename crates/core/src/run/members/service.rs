@@ -76,7 +76,11 @@ pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
     let Some(step) = member.instance.service.ready.as_ref() else {
         return Ok(());
     };
-    if !is_installed(job, member) || job.ledger.is_down(&member.instance.name) {
+    let is_dispensed = member
+        .state()
+        .get(banquet_sdk::project_copy::IS_DISPENSED)
+        .is_some();
+    if is_dispensed || !is_installed(job, member) || job.ledger.is_down(&member.instance.name) {
         return Ok(());
     }
     let scope = scope.within(step.options.limit.as_ref());

@@ -25,14 +25,16 @@ use crate::run::services::health::mask_variables;
 use crate::run::services::update::update_failure;
 use crate::run::services::uptime::require_uptime;
 
-const ADDED: &str = "added";
-const REMOVED: &str = "removed";
+pub(super) const ADDED: &str = "added";
+pub(super) const REMOVED: &str = "removed";
 
 pub(super) struct ServiceMove<'a> {
-    job: &'a Job<'a>,
-    scope: &'a Scope,
-    driver: &'a dyn Releases,
-    release: Release,
+    pub job: &'a Job<'a>,
+    pub scope: &'a Scope,
+    pub driver: &'a dyn Releases,
+    pub release: Release,
+    /// The suites of all services that the release has.
+    suites: Vec<String>,
     /// A service that exists. Its context and state serve the calls that concern all.
     anchor: &'a Member,
     /// The members that will run the release, each with its changes.
@@ -70,6 +72,11 @@ impl<'a> ServiceMove<'a> {
             scope,
             driver,
             release: release.clone(),
+            suites: layout
+                .members
+                .iter()
+                .map(|member| member.suite.clone())
+                .collect(),
             anchor,
             wanted: Vec::new(),
             removed,
@@ -156,7 +163,7 @@ impl<'a> ServiceMove<'a> {
     }
 
     /// Stores the new definitions and code, so that the next start of each member has them.
-    pub async fn stage(&self) -> Result<(), Failure> {
+    async fn stage(&self) -> Result<(), Failure> {
         let suites = list_suites(self.list_changed());
         if suites.is_empty() {
             return Ok(());
@@ -168,18 +175,24 @@ impl<'a> ServiceMove<'a> {
         Ok(state.checkpoint()?)
     }
 
-    /// After the project's own command: the servers that do not run the release. It can run a job in its own way.
-    pub async fn list_left_behind(&self) -> Result<Vec<String>, Failure> {
-        let mut behind = Vec::new();
-        for (member, changes) in self.compare(self.list_wanted()).await? {
-            let suite = &member.instance.suite;
-            if changes.is_empty() {
-                store_release(member, &self.release.words)?;
-            } else if !self.job.services.has_ended(suite) {
-                behind.push(suite.clone());
-            }
-        }
-        Ok(behind)
+    /// The services that do not take part, and that a command can change all the same. Each has its changes.
+    pub async fn compare_others(&self) -> Result<Vec<(&'a Member, Vec<String>)>, Failure> {
+        let named = self.list_changes();
+        let is_other = |member: &&Member| {
+            find_driver(self.job, member).is_some()
+                && !named.iter().any(|(other, _)| std::ptr::eq(*other, *member))
+        };
+        let others = self.job.members.iter().filter(is_other);
+        let (kept, mut removed): (Vec<&Member>, Vec<&Member>) =
+            others.partition(|member| self.suites.contains(&member.instance.suite));
+        removed.retain(|member| member.lives());
+        let mut all = self.compare(kept).await?;
+        all.extend(
+            removed
+                .into_iter()
+                .map(|member| (member, vec![REMOVED.into()])),
+        );
+        Ok(all)
     }
 
     pub async fn perform(&self, options: DeployOptions) -> Result<(), Failure> {
@@ -199,7 +212,7 @@ impl<'a> ServiceMove<'a> {
         }
         self.stage().await?;
         let touched = self.deploy(options).await?;
-        self.exchange_members(&added).await?;
+        self.exchange_members(&added, &self.removed).await?;
         rejoin_after_upgrade(job, &touched, scope).await?;
         let started = touched.iter().map(|(member, _)| *member).chain(added);
         let started: Vec<&Member> = started.collect();
@@ -228,12 +241,7 @@ impl<'a> ServiceMove<'a> {
                 table.addresses.contest(suite);
             }
             earlier.push((*member, member.state()));
-            participants.push(Participant {
-                cx,
-                state,
-                is_changed,
-                is_touched: false,
-            });
+            participants.push(Participant::new(cx, state, changes.clone()));
         }
         let deployed = self
             .driver
@@ -247,7 +255,7 @@ impl<'a> ServiceMove<'a> {
             if participant.is_touched || table.is_updating(suite) {
                 table.set_updating(
                     suite,
-                    deployed.is_err() || (may_stay_off && participant.is_changed),
+                    deployed.is_err() || (may_stay_off && !participant.changes.is_empty()),
                 );
                 table.set_ended(suite, false);
                 table.addresses.hold(suite, true);
@@ -260,17 +268,21 @@ impl<'a> ServiceMove<'a> {
         Ok(touched)
     }
 
-    /// Completes the states of the `added` members, and destroys those that the release lacks.
-    async fn exchange_members(&self, added: &[&Member]) -> Result<(), Failure> {
+    /// Completes the states of the `added` members, and destroys the `removed` ones.
+    pub async fn exchange_members(
+        &self,
+        added: &[&Member],
+        removed: &[&Member],
+    ) -> Result<(), Failure> {
         let Self { job, scope, .. } = *self;
-        if added.is_empty() && self.removed.is_empty() {
+        if added.is_empty() && removed.is_empty() {
             return Ok(());
         }
         let _settled = job.membership.write().await;
         for member in added {
             self.act(member, &Action::create()).await?;
         }
-        for member in &self.removed {
+        for member in removed {
             self.act(member, &Action::destroy()).await?;
             job.converges.forget(&member.instance.suite);
             job.services.set_updating(&member.instance.suite, false);
@@ -286,7 +298,11 @@ impl<'a> ServiceMove<'a> {
         action_of_fault(self.job, member, &work, self.scope).await
     }
 
-    async fn await_service(&self, member: &Member, options: DeployOptions) -> Result<(), Failure> {
+    pub async fn await_service(
+        &self,
+        member: &Member,
+        options: DeployOptions,
+    ) -> Result<(), Failure> {
         let Self { job, scope, .. } = *self;
         if options.waits {
             service::ready(job, member, scope).await?;
@@ -298,7 +314,7 @@ impl<'a> ServiceMove<'a> {
 }
 
 /// The state of `member`, and the context for a call whose output concerns the whole cluster.
-async fn shared_context(
+pub(super) async fn shared_context(
     job: &Job<'_>,
     member: &Member,
     scope: &Scope,

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::releases::{DeployOptions, Release};
+use banquet_sdk::releases::{DeployOptions, Release, is_change_of_files};
 use futures::FutureExt;
 
+use super::command::follow_command;
 use super::converges::{converge_to, list_changes};
 use super::members::{find_checkout, read_release, store_release};
 use super::services::ServiceMove;
@@ -64,8 +65,13 @@ impl<'a> Move<'a> {
         for (member, changes) in changes {
             if !changes.is_empty() {
                 let suite = &member.instance.suite;
-                job.note(scope, format!("{suite} changes: {}", changes.join(", ")))
-                    .await;
+                let mut text = format!("{suite} changes: {}", changes.join(", "));
+                if step.behavior().command().is_none()
+                    && changes.iter().all(|change| is_change_of_files(change))
+                {
+                    text += "; your deployment must restart it, because `docker compose up -d` does not";
+                }
+                job.note(scope, text).await;
             }
             let observed = Observed::Upgraded {
                 member: member.instance.name.clone(),
@@ -122,34 +128,16 @@ impl<'a> Move<'a> {
     /// Leaves the work to the project's own `command`.
     pub async fn hand_over(
         &self,
-        command: impl Future<Output = Result<(), Failure>>,
+        command: impl Future<Output = Result<(), Failure>> + Send,
     ) -> Result<(), Failure> {
-        if let Some(services) = &self.services {
-            services.stage().await?;
-        }
         // The converges that the command requests must use the release.
         for member in &self.machines {
             store_release(member, &self.release().words)?;
         }
-        command.await?;
-        let Some(services) = &self.services else {
-            return Ok(());
-        };
-        check_services(self.job).await?;
-        let behind = services.list_left_behind().await?;
-        if !behind.is_empty() {
-            let observed = Observed::FaultIneffective {
-                message: format!(
-                    "the command has not moved {} to {}",
-                    behind.join(", "),
-                    self.release().name()
-                ),
-                help: "Let it run `docker compose up -d` for them, or leave them out of the step."
-                    .into(),
-            };
-            self.job.record(&self.scope.step, observed);
+        match &self.services {
+            Some(services) => follow_command(services, command.boxed()).boxed().await,
+            None => command.await,
         }
-        Ok(())
     }
 }
 

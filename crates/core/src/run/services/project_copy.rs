@@ -55,6 +55,7 @@ pub(in crate::run) fn describe_services(job: &mut Job<'_>) {
     job.ports.implicit = job.members.named_ports.add(named);
     job.ports.of_services = ports;
     let mut awaited = HashSet::new();
+    let mut has_upgrade_command = job.run.control.expects_upgrade_command;
     let planned = job.task.items.iter().filter_map(|it| match it {
         Item::Step { node, .. } => Some(node),
         _ => None,
@@ -62,9 +63,14 @@ pub(in crate::run) fn describe_services(job: &mut Job<'_>) {
     for node in planned.chain(job.task.cluster.iter().flat_map(|it| &it.steps)) {
         each(node, &mut |step| {
             awaited.extend(step.suite.clone().filter(|_| step.behavior().awaits_exit()));
+            has_upgrade_command |=
+                step.form().changes_release && step.behavior().command().is_some();
         });
     }
     job.services.awaited_exits.get_or_init(|| awaited);
+    job.services
+        .has_upgrade_command
+        .get_or_init(|| has_upgrade_command);
     job.look_around();
 }
 
@@ -129,6 +135,7 @@ pub(in crate::run) async fn start_guard<'a>(
             kitchen: kitchen.as_deref(),
             has_redirected_ports: !job.ports.redirections().is_empty(),
             host_ports: &job.ports.list_claimed(),
+            forwards: &job.ports.forward_mapped_ports()?,
         };
         copy.guard_commands(&cx, &member.state(), options).await
     };

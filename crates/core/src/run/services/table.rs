@@ -28,6 +28,8 @@ pub(crate) struct ServiceTable {
     pub crashes: Mutex<HashSet<u64>>,
     /// The services whose exit code a step judges.
     pub awaited_exits: OnceLock<HashSet<String>>,
+    /// Whether the project's own command upgrades the cluster.
+    pub has_upgrade_command: OnceLock<bool>,
     /// The ports of each service that have answered a wait.
     pub answering_ports: Mutex<HashMap<String, BTreeSet<u16>>>,
     pub guard: OnceCell<Box<dyn CommandGuard>>,

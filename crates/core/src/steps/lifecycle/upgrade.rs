@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banquet_sdk::releases::{DeployOptions, Release, TARGET_VARIABLE, WORKING_TREE};
-use serde_json::json;
+use banquet_sdk::releases::{COMMAND_VARIABLE, DeployOptions, Release, WORKING_TREE};
 
 use crate::step::*;
 use crate::steps::checks::run::{Run, read_release};
@@ -129,7 +128,7 @@ impl Execute for Upgrade {
         let variables = [
             ("KITCHEN_RELEASE", name.unwrap_or(WORKING_TREE.into())),
             ("KITCHEN_UPGRADE_MEMBERS", planned.list_suites().join(" ")),
-            (TARGET_VARIABLE, json!(release.words).to_string()),
+            (COMMAND_VARIABLE, "1".into()),
         ];
         let run = Run {
             environment: BTreeMap::from(variables.map(|(name, value)| (name.into(), value))),

@@ -4,16 +4,17 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use banquet_sdk::Result;
+use banquet_stack::compose::model::Resource;
 use banquet_stack::compose::{Storage, has_engine_socket};
 use banquet_system::os::{IS_WINDOWS, split_drive};
 use bollard::models::VolumeCreateRequest;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::ownership::BUILDER_PREFIX;
 use super::route::Kind;
 use super::rules::{Denial, Rules, WAY_TO_COPY};
 use crate::compose::explain::PROJECT_LABEL;
-use crate::compose::isolation::{entries, items};
+
 use crate::compose::mounts::policy::{Policy, Source, Treatment, names_of};
 use crate::compose::mounts::sharing::describe_source;
 use crate::compose::mounts::workstation;
@@ -270,9 +271,20 @@ impl Rules<'_> {
 
 /// The directory or device of a volume with this driver and these options.
 fn find_storage(key: &str, driver: &Value, options: &Value) -> Option<Storage> {
-    let driver = driver.as_str().filter(|name| !name.is_empty());
-    let model = json!({"volumes": {key: {"driver": driver, "driver_opts": options}}});
-    Storage::of_mount(&json!({"type": "volume", "source": key}), &model)
+    let volume = Resource {
+        driver: driver.as_str().unwrap_or_default().into(),
+        driver_opts: serde_json::from_value(options.clone()).unwrap_or_default(),
+        ..Resource::default()
+    };
+    Storage::of_volume(key, &volume)
+}
+
+fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    map.as_object().into_iter().flatten()
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
 }
 
 fn list_mounts(host: &Value) -> Vec<Mount> {
@@ -313,6 +325,8 @@ fn parse_bind(bind: &str) -> Option<Mount> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

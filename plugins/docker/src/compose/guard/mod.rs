@@ -2,13 +2,15 @@
 //!
 //! Their `DOCKER_HOST` leads to the `proxy`, as `detour` arranges. The proxy reads the `route` of each request, and
 //! asks the `rules`, which know through `ownership` what the test has made. `creation` has the rules for new
-//! containers and volumes. A command can still find the engine's own socket, so `watch` notices what disappears from
+//! containers and volumes, and `ports` adds the forwarded host ports to its answers.
+//! A command can still find the engine's own socket, so `watch` notices what disappears from
 //! the user's project.
 
 mod cluster;
 mod creation;
 mod detour;
 mod ownership;
+mod ports;
 mod proxy;
 mod route;
 mod rules;
@@ -28,10 +30,11 @@ use tokio_util::task::AbortOnDropHandle;
 
 use self::cluster::GuardedCluster;
 use self::watch::Watch;
+use super::driver::Compose;
+use super::isolation::container_name;
 use super::own_project::OwnProject;
 use super::settings::Settings;
 use super::wrapper;
-use crate::driver::Docker;
 
 const SOCKET_NAME: &str = "engine";
 
@@ -46,7 +49,7 @@ pub struct EngineGuard {
 
 impl EngineGuard {
     pub async fn start(
-        docker: &Docker,
+        driver: &Compose,
         cx: &Context,
         state: &State,
         options: GuardOptions<'_>,
@@ -57,7 +60,15 @@ impl EngineGuard {
         let directory = Scratch::for_sockets(&cx.kitchen_dir, SOCKET_NAME.len())?;
         let listener = Listener::bind(&directory.path().join(SOCKET_NAME))?;
         let cluster = Arc::new(GuardedCluster {
-            docker: docker.clone(),
+            docker: driver.docker.clone(),
+            shared: driver.clusters.get(cx),
+            forwards: options
+                .forwards
+                .iter()
+                .map(|(suite, port, address)| {
+                    (container_name(&cx.identity, suite), *port, *address)
+                })
+                .collect(),
             cx: cx.clone(),
             state: state.clone(),
             project: OwnProject::new(cx, &settings, &outline)?,

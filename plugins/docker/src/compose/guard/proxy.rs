@@ -23,8 +23,10 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::cluster::GuardedCluster;
+use super::ports::add_forwards;
 use super::route::Route;
 use super::rules::{Denial, Rules};
+use crate::compose::on_demand;
 use crate::engine::client::{Engine, lock};
 use crate::engine::dial::{dial, find_server};
 
@@ -133,6 +135,14 @@ impl Relay {
             let nothing = json!({"CachesDeleted": [], "SpaceReclaimed": 0});
             return Ok(respond(StatusCode::OK, &nothing));
         }
+        if request.uri().path() == on_demand::PATH {
+            let demand =
+                serde_json::from_value(read_json(request.into_body()).await?).map_err(explain)?;
+            return Ok(match self.cluster.define_on_demand(&demand).boxed().await {
+                Ok(model) => respond(StatusCode::OK, &model.to_json()),
+                Err(error) => respond(StatusCode::BAD_REQUEST, &json!({"message": error.message})),
+            });
+        }
         let client_upgrade = hyper::upgrade::on(&mut request);
         let (mut head, body) = request.into_parts();
         let mut upstream = match self.take_upstream().await {
@@ -165,7 +175,20 @@ impl Relay {
         } else {
             self.upstream = Some(upstream);
         }
-        Ok(response.map(Either::Left))
+        let forwards = &self.cluster.forwards;
+        if route != Route::Describe || response.status() != StatusCode::OK || forwards.is_empty() {
+            return Ok(response.map(Either::Left));
+        }
+        let (mut head, body) = response.into_parts();
+        let bytes = body.collect().await.map_err(explain)?.to_bytes();
+        let mut answer = serde_json::from_slice(&bytes).map_err(explain)?;
+        add_forwards(&mut answer, forwards);
+        head.headers.remove(TRANSFER_ENCODING);
+        head.headers.remove(CONTENT_LENGTH);
+        Ok(Response::from_parts(
+            head,
+            Either::Right(Full::from(answer.to_string())),
+        ))
     }
 
     /// The connection of the last request, or a new one if the engine has closed that.

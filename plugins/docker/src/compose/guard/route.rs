@@ -16,6 +16,8 @@ pub enum Kind {
 pub enum Route {
     /// It only reads, or concerns something else, such as an image.
     Other,
+    /// It lists containers, or inspects one.
+    Describe,
     Create(Kind),
     /// `action` is the last part of the path, or `remove`.
     Change {
@@ -39,7 +41,14 @@ impl Route {
             parts.remove(0);
         }
         let is_websocket = parts.ends_with(&["attach", "ws"]);
-        if [Method::GET, Method::HEAD].contains(method) && !is_websocket {
+        if method == Method::GET
+            && matches!(
+                parts[..],
+                ["containers", "json"] | ["containers", _, "json"]
+            )
+        {
+            return Self::Describe;
+        } else if [Method::GET, Method::HEAD].contains(method) && !is_websocket {
             return Self::Other;
         }
         let is_post = method == Method::POST;
@@ -105,7 +114,7 @@ mod tests {
             network: "n".into(),
         };
         for (line, expected) in [
-            ("GET /v1.41/containers/db/json", Route::Other),
+            ("GET /v1.41/containers/db/json", Route::Describe),
             ("POST /v1.41/containers/db/wait", Route::Other),
             ("POST /v1.41/build", Route::Other),
             ("POST /volumes/create", Route::Create(Kind::Volume)),

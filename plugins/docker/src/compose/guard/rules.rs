@@ -65,7 +65,7 @@ impl<'a> Rules<'a> {
         body: &mut Value,
     ) -> Result<(), Denial> {
         match route {
-            Route::Other | Route::PruneBuildCache => {}
+            Route::Other | Route::Describe | Route::PruneBuildCache => {}
             Route::Prune => {
                 *uri = add_label_filter(uri, &format!("{}={}", labels::TEST, self.copy_name))?;
             }

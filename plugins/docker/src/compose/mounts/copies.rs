@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::SystemTime;
 
+use banquet_stack::compose::Model;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::policy::{Source, join};
-use crate::compose::isolation::{escape, unescape};
-use crate::compose::stored_file::{EXTENSION, FORMAT_WITH_COPIES};
+
+use crate::compose::stored_file::FORMAT_WITH_COPIES;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -46,10 +47,10 @@ struct FirstVersion {
 }
 
 impl Copies {
-    pub fn read(model: &Value) -> Self {
-        let text = unescape(model[EXTENSION]["copies"].as_str().unwrap_or_default());
-        let mut copies: Self = serde_json::from_str(&text).unwrap_or_default();
-        let FirstVersion { directory, copied } = serde_json::from_str(&text).unwrap_or_default();
+    pub fn read(model: &Model) -> Self {
+        let text = &model.kitchen.copies;
+        let mut copies: Self = serde_json::from_str(text).unwrap_or_default();
+        let FirstVersion { directory, copied } = serde_json::from_str(text).unwrap_or_default();
         for source in copied {
             let place = Place::Path(match &source {
                 Source::Path(path) => join(&format!("{directory}/paths"), path),
@@ -66,10 +67,10 @@ impl Copies {
         copies
     }
 
-    pub fn store(&self, model: &mut Value) -> std::io::Result<()> {
+    pub fn store(&self, model: &mut Model) -> std::io::Result<()> {
         if !self.complete.is_empty() || !self.special.is_empty() {
-            model[EXTENSION]["format"] = FORMAT_WITH_COPIES.into();
-            model[EXTENSION]["copies"] = escape(&serde_json::to_string(self)?).into();
+            model.kitchen.format = FORMAT_WITH_COPIES;
+            model.kitchen.copies = serde_json::to_string(self)?;
         }
         Ok(())
     }
@@ -121,7 +122,8 @@ mod tests {
     fn copies_of_version_1_stay_in_their_place() {
         let stored =
             r#"{"directory":"/v","copied":[{"path":"/shop/app"},{"volume":"db"}],"special":[]}"#;
-        let mut model = json!({EXTENSION: {"format": 1, "copies": stored}});
+        let mut model =
+            Model::from_json(json!({"x-kitchen": {"format": 1, "copies": stored}})).unwrap();
         Copies::read(&model).store(&mut model).unwrap();
         for (source, path) in [
             (Source::Path("/shop/app/x".into()), "/v/paths/shop/app/x"),

@@ -6,9 +6,8 @@
 use std::collections::HashMap;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_stack::compose::is_plain_volume;
+use banquet_stack::compose::model::{Model, Resource};
 use bollard::models::VolumeCreateRequest;
-use serde_json::{Value, json};
 
 use super::copies::Place;
 use super::file_helper::FileHelper;
@@ -25,15 +24,14 @@ const DRIVER_OPTIONS: [(&str, &str); 3] = [
 ];
 
 /// Creates the plain volumes of the isolated `model`, in which they become external.
-pub async fn create_memory_volumes(helper: FileHelper<'_>, model: &mut Value) -> Result<()> {
-    let volumes = model.get_mut("volumes").and_then(Value::as_object_mut);
-    for (_, volume) in volumes.into_iter().flatten() {
-        if is_plain_volume(volume)
-            && let Some(name) = volume["name"].as_str()
-        {
-            create_volume(helper, name).await?;
-            *volume = json!({"name": name, "external": true});
-        }
+pub async fn create_memory_volumes(helper: FileHelper<'_>, model: &mut Model) -> Result<()> {
+    for volume in model
+        .volumes
+        .values_mut()
+        .filter(|volume| volume.is_plain_volume())
+    {
+        create_volume(helper, &volume.name).await?;
+        *volume = Resource::existing(&volume.name);
     }
     Ok(())
 }

@@ -10,9 +10,8 @@ use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::{SINGLE_FILE, Shape, Sharing};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_stack::compose::Outline;
+use banquet_stack::compose::{Model, Outline};
 use bollard::models::VolumeCreateRequest;
-use serde_json::Value;
 
 use super::check::{Expectation, check_from_inside};
 use super::copies::{Copies, Place, PrivateCopy};
@@ -32,7 +31,7 @@ pub struct Placement<'a> {
     pub helper: FileHelper<'a>,
     pub cx: &'a Context,
     pub policy: &'a Policy,
-    pub model: &'a Value,
+    pub model: &'a Model,
     pub compose_has_subpaths: bool,
     pub copies: &'a mut Copies,
     pub began: SystemTime,
@@ -154,7 +153,7 @@ impl Placement<'_> {
             helper: self.helper,
             cx: self.cx,
             policy: self.policy,
-            volumes: &self.model["volumes"],
+            volumes: &self.model.volumes,
             jobs: &jobs,
             sharing,
         };

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Component, Path, PathBuf};
 
+use banquet_stack::compose::model::{Model, Mount};
 use banquet_stack::compose::{CopyOptions, Outline, Storage};
 use banquet_system::files::{locate, normalize};
 use banquet_system::os;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// A copy of these would be useless, or would contain itself.
 const SYSTEM_DIRECTORIES: [&str; 5] = ["/", "/run", "/var", "/var/lib", "/var/run"];
@@ -176,7 +176,7 @@ impl Policy {
     }
 
     /// The source of `mount`, unless that must stay as it is.
-    pub fn find_private_source(&self, mount: &Value, model: &Value) -> Option<Source> {
+    pub fn find_private_source(&self, mount: &Mount, model: &Model) -> Option<Source> {
         let storage = Storage::of_mount(mount, model)?;
         if self.treatment(&storage) != Treatment::Copied {
             return None;

@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use banquet_stack::compose::Outline;
-use serde_json::Value;
+use banquet_stack::compose::{Model, Outline};
 
 use super::copies::{Copies, Place};
 use super::policy::{Policy, Source};
-use crate::compose::isolation::{entries, items};
 
 /// The paths are relative to the source.
 #[derive(Clone, Debug)]
@@ -29,7 +27,7 @@ pub struct Request {
 
 /// `own_directories` are those of the kitchen, which no copy includes.
 pub fn list_requests(
-    model: &Value,
+    model: &Model,
     outline: &Outline,
     policy: &Policy,
     copies: &Copies,
@@ -75,9 +73,9 @@ fn list_inner_paths(source: &Source, others: &[Source]) -> Vec<PathBuf> {
     parts.map(PathBuf::from).collect()
 }
 
-fn add_mounts(requests: &mut [Request], model: &Value, policy: &Policy) {
-    for (name, service) in entries(&model["services"]) {
-        for mount in items(&service["volumes"]) {
+fn add_mounts(requests: &mut [Request], model: &Model, policy: &Policy) {
+    for (name, service) in &model.services {
+        for mount in &service.volumes {
             let Some(source) = policy.find_private_source(mount, model) else {
                 continue;
             };
@@ -88,7 +86,8 @@ fn add_mounts(requests: &mut [Request], model: &Value, policy: &Policy) {
                 continue;
             };
             let part = request.source.find_part(&source).unwrap_or_default();
-            if mount["bind"]["create_host_path"] == false && !request.exists {
+            let creates = mount.bind.as_ref().and_then(|bind| bind.create_host_path);
+            if creates == Some(false) && !request.exists {
                 request.required.insert(part.clone(), name.clone());
             }
             request.parts.insert(part);

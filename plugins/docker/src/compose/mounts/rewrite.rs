@@ -2,87 +2,72 @@
 
 use std::path::Path;
 
-use serde_json::{Map, Value, json};
+use banquet_stack::compose::model::{FileKind, FileUse, Model, Mount, Resource, VolumeOptions};
 
 use super::copies::{Copies, Place};
 use super::policy::{Policy, Source, join};
-use crate::compose::isolation::{entries, escape, items, unescape};
-
-/// The kinds of files that Compose mounts, each with the directory of its default target.
-pub const FILE_KINDS: [(&str, &str); 2] = [("secrets", "/run/secrets"), ("configs", "")];
 
 /// Makes the external networks ordinary ones, unless they stay shared.
-pub fn replace_networks(model: &mut Value, policy: &Policy) {
-    let is_replaced = |(key, network): &(&String, &Value)| {
-        let names = [key, network["name"].as_str().unwrap_or(key)];
-        policy.options.has_private_mounts && network["external"] == true && !policy.lists(&names)
-    };
-    for key in Vec::from_iter(
-        entries(&model["networks"])
-            .filter(is_replaced)
-            .map(|it| it.0.clone()),
-    ) {
-        model["networks"][&key] = json!({"name": model["networks"][&key]["name"]});
-        let services = model["services"]
-            .as_object_mut()
-            .into_iter()
-            .flat_map(Map::values_mut);
-        // The original still has its subnet.
-        for attachment in
-            services.filter_map(|it| it.get_mut("networks")?.get_mut(&key)?.as_object_mut())
+pub fn replace_networks(model: &mut Model, policy: &Policy) {
+    for (key, network) in &mut model.networks {
+        if !policy.options.has_private_mounts
+            || !network.external
+            || policy.lists(&[key, &network.name])
         {
-            attachment.retain(|key, _| !["ipv4_address", "ipv6_address"].contains(&key.as_str()));
+            continue;
+        }
+        *network = Resource {
+            name: network.name.clone(),
+            ..Resource::default()
+        };
+        // The original still has its subnet.
+        for service in model.services.values_mut() {
+            if let Some(Some(attachment)) = service.networks.get_mut(key) {
+                attachment.ipv4_address = None;
+                attachment.ipv6_address = None;
+            }
         }
     }
 }
 
-/// Compose mounts the `file` of a secret or a config. If a service can write to that file, this makes it
-/// an ordinary mount, which gets the copy.
-pub fn convert_file_mounts(model: &mut Value, policy: &Policy, copied: &[Source]) {
-    for (kind, directory) in FILE_KINDS {
-        let definitions = model[kind].clone();
-        let convert = |used: &Value| {
-            let key = used["source"].as_str()?;
-            let file = definitions[key]["file"].as_str()?;
-            let source = Source::Path(policy.resolve(Path::new(&unescape(file))));
+/// Compose mounts the `file` of a secret or a config. If that file is copied, this makes it an ordinary mount, which
+/// gets the copy.
+pub fn convert_file_mounts(model: &mut Model, policy: &Policy, copied: &[Source]) {
+    for kind in FileKind::ALL {
+        let sources = model.files(kind).clone();
+        let convert = |used: &FileUse| {
+            let file = sources.get(&used.source)?.file.as_ref()?;
+            let source = Source::Path(policy.resolve(Path::new(file)));
             copied.iter().find(|outer| outer.contains(&source))?;
-            let mut target = used["target"].as_str().unwrap_or(key).to_owned();
-            if !target.starts_with('/') {
-                target = format!("{directory}/{target}");
-            }
-            Some(json!({
-                "type": "bind", "source": file, "target": target,
-                "read_only": true, "bind": {"create_host_path": false},
-            }))
+            Some(Mount::new_bind(file, kind.locate(used), true, false))
         };
-        for (_, service) in model["services"].as_object_mut().into_iter().flatten() {
-            let mut mounts: Vec<Value> = items(&service[kind]).filter_map(convert).collect();
-            if mounts.is_empty() {
-                continue;
+        for service in model.services.values_mut() {
+            for used in std::mem::take(service.files_mut(kind)) {
+                match convert(&used) {
+                    Some(mount)
+                        if service
+                            .volumes
+                            .iter()
+                            .any(|other| other.target == mount.target) => {}
+                    Some(mount) => service.volumes.push(mount),
+                    None => service.files_mut(kind).push(used),
+                }
             }
-            service[kind] = items(&service[kind])
-                .filter(|used| convert(used).is_none())
-                .cloned()
-                .collect();
-            mounts.retain(|mount| {
-                items(&service["volumes"]).all(|other| other["target"] != mount["target"])
-            });
-            service["volumes"] = items(&service["volumes"]).cloned().chain(mounts).collect();
         }
     }
 }
 
 /// Read-only mounts get the copies too, so that a service sees what another one writes.
-pub fn redirect_mounts(original: &Value, policy: &Policy, copies: &Copies) -> Value {
+pub fn redirect_mounts(original: &Model, policy: &Policy, copies: &Copies) -> Model {
     let mut model = original.clone();
-    for (name, service) in entries(&original["services"]) {
-        let mut mounts: Vec<Value> = items(&service["volumes"]).cloned().collect();
-        for (index, mount) in items(&service["volumes"]).enumerate() {
+    for (name, service) in &original.services {
+        let mut mounts = service.volumes.clone();
+        for (index, mount) in service.volumes.iter().enumerate() {
             let Some(source) = policy.find_private_source(mount, original) else {
                 continue;
             };
             match copies.locate(&source) {
-                Some(place) if mount["type"] == "volume" => {
+                Some(place) if mount.volume_key().is_some() => {
                     redirect_volume(&mut mounts[index], &place, &mut model);
                 }
                 Some(place) => redirect_bind(&mut mounts[index], &place, &mut model),
@@ -95,52 +80,58 @@ pub fn redirect_mounts(original: &Value, policy: &Policy, copies: &Copies) -> Va
                 }
             }
         }
-        if !mounts.is_empty() {
-            model["services"][name]["volumes"] = mounts.into();
-        }
+        model.services[name].volumes = mounts;
     }
     model
 }
 
 /// The volume keeps its key, so that `compose run -v KEY:PATH` gets the copy too.
-fn redirect_volume(mount: &mut Value, place: &Place, model: &mut Value) {
-    let key = mount["source"].as_str().unwrap_or_default();
-    model["volumes"][key] = match place {
+fn redirect_volume(mount: &mut Mount, place: &Place, model: &mut Model) {
+    let volume = match place {
         Place::Path(path) => {
-            json!({"driver_opts": {"type": "none", "o": "bind", "device": escape(path)}})
-        }
-        Place::Volume { name, .. } => json!({"name": name, "external": true}),
-    };
-    let written = unescape(mount["volume"]["subpath"].as_str().unwrap_or_default());
-    set_subpath(mount, &place.join(&written));
-}
-
-fn redirect_bind(mount: &mut Value, place: &Place, model: &mut Value) {
-    match place {
-        Place::Path(path) => {
-            mount["source"] = escape(path).into();
-            // The engine refuses most kinds of propagation below its own directory.
-            if let Some(options) = mount.get_mut("bind").and_then(Value::as_object_mut) {
-                options.remove("propagation");
+            let options = [("type", "none"), ("o", "bind"), ("device", path)];
+            Resource {
+                driver_opts: options
+                    .map(|(key, value)| (key.into(), value.into()))
+                    .into(),
+                ..Resource::default()
             }
         }
-        Place::Volume { name, .. } => {
-            model["volumes"][name] = json!({"name": name, "external": true});
-            // Without `nocopy`, the engine fills an empty volume from the image.
-            *mount = json!({
-                "type": "volume", "source": name, "target": mount["target"],
-                "read_only": mount["read_only"] == true, "volume": {"nocopy": true},
-            });
-            set_subpath(mount, place);
+        Place::Volume { name, subpath } => {
+            let written = &mut mount.volume.get_or_insert_default().subpath;
+            *written = format!("{subpath}/{written}").trim_matches('/').into();
+            Resource::existing(name)
         }
-    }
+    };
+    model.volumes.insert(mount.source.clone(), volume);
 }
 
-fn set_subpath(mount: &mut Value, place: &Place) {
-    if let Place::Volume { subpath, .. } = place
-        && !subpath.is_empty()
-    {
-        mount["volume"]["subpath"] = escape(subpath).into();
+fn redirect_bind(mount: &mut Mount, place: &Place, model: &mut Model) {
+    match place {
+        Place::Path(path) => {
+            mount.source.clone_from(path);
+            // The engine refuses most kinds of propagation below its own directory.
+            if let Some(options) = &mut mount.bind {
+                options.propagation = None;
+            }
+        }
+        Place::Volume { name, subpath } => {
+            model.volumes.insert(name.clone(), Resource::existing(name));
+            // Without `nocopy`, the engine fills an empty volume from the image.
+            let options = VolumeOptions {
+                nocopy: true,
+                subpath: subpath.clone(),
+                ..VolumeOptions::default()
+            };
+            *mount = Mount {
+                kind: "volume".into(),
+                source: name.clone(),
+                target: mount.target.clone(),
+                read_only: mount.read_only,
+                volume: Some(options),
+                ..Mount::default()
+            };
+        }
     }
 }
 
@@ -167,24 +158,19 @@ fn list_exceptions(source: &Source, policy: &Policy, copies: &Copies) -> Vec<(St
 }
 
 /// A mount for `part` of `outer`, still without its source. None if another mount covers that place.
-fn plan_inner_mount(mounts: &[Value], outer: &Value, part: &str) -> Option<Value> {
-    let target_of = |mount: &Value| unescape(mount["target"].as_str().unwrap_or_default());
-    let target = join(&target_of(outer), Path::new(part));
-    let covers = |other: String| {
-        Path::new(&target).starts_with(&other) && !Path::new(&target_of(outer)).starts_with(&other)
+fn plan_inner_mount(mounts: &[Mount], outer: &Mount, part: &str) -> Option<Mount> {
+    let target = join(&outer.target, Path::new(part));
+    let covers = |other: &Mount| {
+        Path::new(&target).starts_with(&other.target)
+            && !Path::new(&outer.target).starts_with(&other.target)
     };
-    if mounts.iter().map(target_of).any(covers) {
-        return None;
-    }
-    Some(json!({
-        "type": "bind", "target": escape(&target),
-        "read_only": outer["read_only"] == true, "bind": {"create_host_path": true},
-    }))
+    (!mounts.iter().any(covers)).then(|| Mount::new_bind("", target.clone(), outer.read_only, true))
 }
 
 #[cfg(all(test, unix))]
 mod tests {
     use banquet_stack::compose::{CopyOptions, Outline};
+    use serde_json::json;
 
     use super::*;
     use crate::compose::mounts::copies::PrivateCopy;
@@ -195,6 +181,7 @@ mod tests {
         let model = json!({"services": {"a": {"volumes": [
             bind("/shop/app", "/app"), bind("/shop/app/$$x", "/x"), bind("/sys/fs", "/fs"), bind("/dev/null", "/n"),
         ]}}});
+        let model = Model::from_json(model).unwrap();
         let options = CopyOptions {
             has_private_mounts: true,
             shared: vec!["./app/reports".into()],
@@ -216,13 +203,13 @@ mod tests {
             parts: [].into(),
             copied_at: None,
         });
-        let mounts = &redirect_mounts(&model, &policy, &copies)["services"]["a"]["volumes"];
-        let found: Vec<&Value> = items(mounts).map(|mount| &mount["source"]).collect();
+        let mounts = &redirect_mounts(&model, &policy, &copies).services["a"].volumes;
+        let found: Vec<&str> = mounts.iter().map(|mount| mount.source.as_str()).collect();
         assert_eq!(
             found,
             ["copy", "copy", "/sys/fs", "/dev/null", "/shop/app/reports"]
         );
-        assert_eq!(mounts[1]["volume"]["subpath"], "$$x");
-        assert_eq!(mounts[4]["target"], "/app/reports");
+        assert_eq!(mounts[1].volume.as_ref().unwrap().subpath, "$x");
+        assert_eq!(mounts[4].target, "/app/reports");
     }
 }

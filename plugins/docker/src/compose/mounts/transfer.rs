@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_helper::copy_protocol::{Report, Shape, Sharing, Transfer};
 use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_system::text::unquoted;
+use banquet_stack::compose::model::{Named, Resource};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -14,7 +14,7 @@ use super::file_helper::{FileHelper, Reports};
 use super::policy::{Policy, Source, is_system, join};
 use super::requests::Request;
 use super::sharing::describe_source;
-use crate::compose::isolation::{entries, unescape};
+
 use crate::engine::errors::{Cause, cause};
 
 const NOTE_INTERVAL: Duration = Duration::from_secs(2);
@@ -43,7 +43,7 @@ pub struct Transfers<'a> {
     pub cx: &'a Context,
     pub policy: &'a Policy,
     /// The key `volumes` of the user's model.
-    pub volumes: &'a Value,
+    pub volumes: &'a Named<Resource>,
     pub jobs: &'a [Job],
     pub sharing: Sharing,
 }
@@ -120,10 +120,7 @@ impl Transfers<'_> {
             Source::Path(path) => json!({"Type": "bind", "Source": path.to_string_lossy()}),
             Source::Volume(name) => json!({"Type": "volume", "Source": name}),
             Source::Device(key) => {
-                let options = entries(&self.volumes[key]["driver_opts"]);
-                let options: Value = options
-                    .map(|(name, value)| (name, unescape(&unquoted(value))))
-                    .collect();
+                let options = self.volumes.get(key).map(|volume| &volume.driver_opts);
                 json!({"Type": "volume", "VolumeOptions": {"DriverConfig": {"Name": "local", "Options": options}}})
             }
         };

@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 
 use banquet_sdk::{Context, Result};
+use banquet_stack::compose::model::{Definition, Model};
 use bollard::models::ContainerCreateBody;
 use bollard::query_parameters::CreateContainerOptions;
-use serde_json::Value;
 
 use crate::compose::explain::PROJECT_LABEL;
-use crate::compose::isolation::{container_name, project_name, unescape};
+use crate::compose::isolation::{container_name, project_name};
 use crate::containers::archive::read_archive_start;
 use crate::containers::{labels, remove};
 use crate::engine::client::Engine;
 
 /// The first user that the file gives to one of `services` as a number.
-pub fn find_written_user(model: &Value, services: &BTreeSet<String>) -> Option<u32> {
+pub fn find_written_user(model: &Model, services: &BTreeSet<String>) -> Option<u32> {
     let users = services
         .iter()
-        .filter_map(|name| model["services"][name]["user"].as_str());
+        .filter_map(|name| model.services[name].user.as_deref());
     users
         .filter_map(|user| without_group(user).parse().ok())
         .find(|id| *id != 0)
@@ -27,12 +27,12 @@ pub fn find_written_user(model: &Value, services: &BTreeSet<String>) -> Option<u
 pub async fn find_common_user(
     engine: &Engine,
     cx: &Context,
-    model: &Value,
+    model: &Model,
     services: &BTreeSet<String>,
 ) -> Result<Option<u32>> {
     let mut users = BTreeSet::new();
     for name in services {
-        users.insert(find_user(engine, cx, &model["services"][name]).await?);
+        users.insert(find_user(engine, cx, &model.services[name]).await?);
     }
     Ok(users
         .pop_first()
@@ -40,18 +40,15 @@ pub async fn find_common_user(
         .filter(|id| *id != 0 && users.is_empty()))
 }
 
-async fn find_user(engine: &Engine, cx: &Context, service: &Value) -> Result<Option<u32>> {
-    let written = service["user"].as_str().map(String::from);
+async fn find_user(engine: &Engine, cx: &Context, service: &Definition) -> Result<Option<u32>> {
+    let written = service.user.clone();
     if let Some(id) = written
         .as_deref()
         .and_then(|user| without_group(user).parse().ok())
     {
         return Ok(Some(id));
     }
-    let (Some(image), None) = (
-        service["image"].as_str().map(unescape),
-        service.get("build"),
-    ) else {
+    let (Some(image), None) = (service.image.clone(), &service.build) else {
         return Ok(None);
     };
     let found = engine.asked.inspect_image(&image).await.ok();

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 
 use banquet_sdk::Result;
 
-use super::mounted_code::list_mounted_paths;
+use super::mounted_code::{MountedPath, list_mounted_paths};
 use crate::compose::isolation::container_name;
 use crate::compose::mounts::copies::Copies;
 use crate::compose::mounts::policy::{Policy, Source};
@@ -34,11 +34,11 @@ pub async fn find_newer_file(
     let has_writer = |path: &Path| {
         resolved.outline.members().any(|(_, other)| {
             let mut paths = list_mounted_paths(resolved, policy, other).into_iter();
-            paths.any(|(_, mounted, is_writable)| is_writable && path.starts_with(mounted))
+            paths.any(|mount| mount.is_writable && path.starts_with(mount.path))
         })
     };
     let copies = Copies::read(&require_file(cx)?);
-    for (_, path, _) in list_mounted_paths(resolved, policy, member) {
+    for MountedPath { path, .. } in list_mounted_paths(resolved, policy, member) {
         let found = match copies.find(&Source::Path(path.clone())) {
             Some(copy) => {
                 let stamps = Stamps::read(cx, &copy.source)?.unwrap_or_default();

@@ -9,12 +9,13 @@ use std::time::Duration;
 use banquet_network::links::tap::{Decision, Message, Mode, Report, Tap, Taps};
 use banquet_sdk::wording::time;
 use banquet_sdk::{Health, Power, Result};
+use banquet_stack::compose::Model;
 use banquet_system::tasks::join_all;
-use serde_json::Value;
+
 use tokio::time::{Instant, sleep};
 
 use crate::compose::health::Subject;
-use crate::compose::isolation::{container_name, entries};
+use crate::compose::isolation::container_name;
 use crate::compose::stack::Stack;
 use crate::containers::power::switch;
 use crate::containers::{container, find};
@@ -74,7 +75,7 @@ struct Interruption<'a> {
 /// Returns whether a run of `job` has succeeded.
 pub async fn interrupt(
     stack: &Stack<'_>,
-    model: &Value,
+    model: &Model,
     job: &Subject,
     step: Duration,
 ) -> Result<bool> {
@@ -93,10 +94,8 @@ pub async fn interrupt(
     Ok(has_exited && job.health(stack.engine).await? == Health::Finished)
 }
 
-async fn tap_services(stack: &Stack<'_>, model: &Value) -> Taps {
-    let suites: Vec<&String> = entries(&model["services"])
-        .map(|(suite, _)| suite)
-        .collect();
+async fn tap_services(stack: &Stack<'_>, model: &Model) -> Taps {
+    let suites: Vec<&String> = model.services.keys().collect();
     let openings: Vec<_> = suites
         .iter()
         .map(|suite| tap_service(stack, suite))

@@ -2,10 +2,12 @@
 //!
 //! `relocation` gives the model of a release the paths and volumes of the working tree, so that data stays. A
 //! `fingerprint` on each container tells what a release would change. `mounted_code` leads mounts to the code of the
-//! release, `deployment` replaces the containers, `jobs` delays its migrations, and `interruption` kills them.
+//! release, `deployment` replaces the containers, `jobs` delays its migrations, and `interruption` kills them. A
+//! project's own `command` replaces the containers itself.
 //! `edited` says whether a plain converge must replace a container for its mounted files, and `outdated` finds what a plain converge has left behind, with the `notes` that are stored beside the cluster's
 //! Compose file.
 
+mod command;
 mod deployment;
 pub mod edited;
 pub mod fingerprint;
@@ -22,14 +24,15 @@ use std::collections::BTreeMap;
 
 use banquet_macros::async_trait;
 use banquet_sdk::releases::{
-    Definition, DeployOptions, Layout, Outdated, Participant, Release, Releases,
+    CommandPhase, Definition, DeployOptions, Layout, Outdated, Participant, Release, Releases,
 };
 use banquet_sdk::{Context, Result, Section, State};
 
-use self::deployment::list_needed_members;
+pub use self::deployment::list_needed_members;
 use self::target::Target;
 use super::driver::Compose;
 use super::settings::Settings;
+use super::stored_file::{find_definition, require_file};
 use super::{member, secrets};
 
 #[async_trait]
@@ -76,15 +79,15 @@ impl Releases for Compose {
         } = &target;
         let model = target
             .stack()?
-            .build_without_defining(resolved, &members)
+            .build_for_comparison(resolved, &members)
             .await?;
         let mut changes = BTreeMap::new();
+        let stored = require_file(cx)?;
         for member in members {
-            let image = model["services"][member]["image"]
-                .as_str()
-                .unwrap_or_default();
+            let image = find_definition(&model, member).image.unwrap_or_default();
+            let old = find_definition(&stored, member);
             let differences =
-                fingerprint::list_changes(cx, engine, resolved, member, image).await?;
+                fingerprint::list_changes(cx, engine, resolved, member, (&old, &image)).await?;
             changes.insert(member.to_owned(), differences);
         }
         Ok(changes)
@@ -101,11 +104,14 @@ impl Releases for Compose {
         member::record_resources(cx, &target.resolved, state)?;
         state.checkpoint()?;
         let members: Vec<&str> = suites.iter().map(String::as_str).collect();
-        let mut stack = target.stack()?;
-        stack.is_upgrade = true;
-        stack
+        let stack = target.stack()?;
+        let model = stack
             .define(&target.resolved, BTreeMap::new(), &members, |_| {})
             .await?;
+        // The comparison has built them under other tags.
+        if model.kitchen.has_one_checkout {
+            stack.build(&model, &members).await?;
+        }
         Ok(())
     }
 
@@ -116,6 +122,33 @@ impl Releases for Compose {
         options: DeployOptions,
     ) -> Result<()> {
         deployment::deploy(self, release, members, options).await
+    }
+
+    async fn prepare_command(&self, release: &Release, members: &mut [Participant]) -> Result<()> {
+        let Some(first) = members.first() else {
+            return Ok(());
+        };
+        let cx = &first.cx.clone();
+        let target = Target::open(self, cx, &first.state, release).await?;
+        command::prepare(&target, cx, members).await
+    }
+
+    async fn follow_command(
+        &self,
+        release: &Release,
+        members: &mut [Participant],
+        phase: CommandPhase,
+    ) -> Result<()> {
+        let Some(first) = members.first() else {
+            return Ok(());
+        };
+        let cx = &first.cx.clone();
+        let target = Target::open(self, cx, &first.state, release).await?;
+        cx.bounded(
+            "the upgrade of the services",
+            command::follow(&target, cx, members, phase),
+        )
+        .await
     }
 
     async fn list_outdated(

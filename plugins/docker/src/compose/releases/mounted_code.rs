@@ -1,7 +1,8 @@
 //! Gives the mounts of members the code of their release.
 //!
 //! A read-only mount gets the files of the release itself. A private copy has code and data, and other members may
-//! share it. So its code is replaced in place, as a checkout does it on a server.
+//! share it. So its code is replaced in place, as a checkout does it on a server. If the project has its own command
+//! for upgrades, read-only code is copied too, so that the command meets the files as it would there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,52 +10,88 @@ use std::time::SystemTime;
 
 use banquet_helper::copy_protocol::Report;
 use banquet_sdk::releases::Release;
-use banquet_sdk::{Context, Error, ErrorKind, Result};
-use banquet_stack::compose::Storage;
+use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_stack::compose::model::{FileKind, Model};
+use banquet_stack::compose::{Outline, ProjectRelease, Storage};
 use banquet_stack::release::Mapping;
-use serde_json::Value;
 
 use super::manifest::Manifest;
 use super::notes::Notes;
-use super::relocation::change_paths;
-use crate::compose::isolation::items;
+
 use crate::compose::mounts::copies::{Copies, Place, PrivateCopy};
 use crate::compose::mounts::file_helper::{FileHelper, NAMES_AT_ONCE};
 use crate::compose::mounts::policy::{Policy, Source, Treatment};
 use crate::compose::mounts::sharing::describe_source;
 use crate::compose::resolved::Resolved;
-use crate::compose::shared::Cluster;
+use crate::compose::stack::Stack;
 
 /// Leads the read-only mounts of `model` to the files of `release`. A path that it lacks has local data.
-pub fn redirect_to_release(model: &mut Value, release: &Release, root: &Path) {
+pub fn redirect_to_release(model: &mut Model, release: &Release, root: &Path) {
     let mapping = Mapping::new(release, root);
-    change_paths(model, |path, is_read_only| {
+    model.change_paths(|path, is_read_only| {
         Some(mapping.to_release(path)).filter(|counterpart| is_read_only && counterpart.exists())
     });
 }
 
-/// The paths of the workstation that `member` mounts, each with whether it can write there.
-pub fn list_mounted_paths(
-    resolved: &Resolved,
-    policy: &Policy,
-    member: &str,
-) -> Vec<(Storage, PathBuf, bool)> {
-    let service = resolved.outline.service_of(member);
-    let definition = service.map_or(&Value::Null, |service| {
-        &resolved.model["services"][&service.name]
+/// Adds the read-only paths of `model` that one of `releases` has too to the storage that is copied.
+pub fn copy_read_only_code(
+    outline: &mut Outline,
+    model: &Model,
+    releases: &[ProjectRelease],
+    root: &Path,
+) {
+    let mappings: Vec<Mapping> = releases
+        .iter()
+        .map(|named| Mapping::new(&named.release, root))
+        .collect();
+    let code = model.list_read_only_paths().into_iter().filter(|path| {
+        let mut counterparts = mappings.iter().map(|mapping| mapping.to_release(path));
+        counterparts.any(|counterpart| counterpart != *path && counterpart.exists())
     });
-    let mounts = items(&definition["volumes"]).filter_map(|mount| {
-        let storage = Storage::of_mount(mount, &resolved.model)?;
+    let mut services = outline.services.iter_mut();
+    if let Some(service) = services.find(|service| !service.members.is_empty()) {
+        service
+            .writable_storage
+            .extend(code.map(|path| Storage::Bind(path.into())));
+    }
+}
+
+/// A path of the workstation that a member mounts.
+pub struct MountedPath {
+    storage: Storage,
+    pub path: PathBuf,
+    pub is_writable: bool,
+}
+
+/// The files of secrets and configs count too.
+pub fn list_mounted_paths(resolved: &Resolved, policy: &Policy, member: &str) -> Vec<MountedPath> {
+    let model = &resolved.model;
+    let Some(service) = resolved.outline.service_of(member) else {
+        return Vec::new();
+    };
+    let definition = &model.services[&service.name];
+    let mounts = definition.volumes.iter();
+    let mut all: Vec<(Storage, bool)> = mounts
+        .filter_map(|mount| Some((Storage::of_mount(mount, model)?, !mount.read_only)))
+        .collect();
+    for kind in FileKind::ALL {
+        let uses = definition.files(kind).iter();
+        let files = uses.filter_map(|used| model.files(kind).get(&used.source)?.file.as_ref());
+        all.extend(files.map(|file| (Storage::Bind(file.into()), false)));
+    }
+    let describe = |(storage, is_writable): (Storage, bool)| {
         let path = policy.source(&storage)?.path()?.to_owned();
-        Some((storage, path, mount["read_only"] != true))
-    });
-    mounts.collect()
+        Some(MountedPath {
+            storage,
+            path,
+            is_writable,
+        })
+    };
+    all.into_iter().filter_map(describe).collect()
 }
 
 pub struct CodeMove<'a> {
-    pub cx: &'a Context,
-    pub cluster: &'a Cluster,
-    pub file_helper: FileHelper<'a>,
+    pub stack: &'a Stack<'a>,
     pub resolved: &'a Resolved,
     pub policy: &'a Policy,
 }
@@ -69,13 +106,11 @@ impl CodeMove<'_> {
     ) -> Result<()> {
         let mut mounted = BTreeSet::new();
         for member in members {
-            for (storage, path, is_writable) in
-                list_mounted_paths(self.resolved, self.policy, member)
-            {
-                if is_writable {
-                    self.refuse_shared_code(&storage, &path).await?;
+            for mount in list_mounted_paths(self.resolved, self.policy, member) {
+                if mount.is_writable {
+                    self.refuse_shared_code(&mount.storage, &mount.path).await?;
                 }
-                mounted.insert(Source::Path(path));
+                mounted.insert(Source::Path(mount.path));
             }
         }
         for copy in &mut copies.complete {
@@ -93,7 +128,7 @@ impl CodeMove<'_> {
             }
             if is_mounted {
                 let began = SystemTime::now();
-                let target = self.resolved.read_manifest(self.cx, path).await?;
+                let target = self.resolved.read_manifest(self.stack.cx, path).await?;
                 self.move_copy(copy, path, &notes.code[&name], &target)
                     .await?;
                 notes.code.insert(name, Manifest::clone(&target));
@@ -105,15 +140,15 @@ impl CodeMove<'_> {
 
     /// Each copy begins as one of the working tree, which may have changed since.
     async fn read_first_code(&self, copy: &PrivateCopy, path: &Path) -> Result<Manifest> {
-        let cx = self.cx;
-        let current = self.cluster.resolved(cx, &[]).await?;
+        let cx = self.stack.cx;
+        let current = self.stack.cluster.resolved(cx, &[]).await?;
         let mut manifest = Manifest::clone(&*current.read_manifest(cx, path).await?);
         let edited = current.list_edited(cx, path, copy.copied_at).await?;
         let names: Vec<String> = edited.into_keys().collect();
         manifest.digests.retain(|name, _| !names.contains(name));
         manifest
             .digests
-            .extend(read_digests(self.file_helper, &copy.place, &names).await?);
+            .extend(read_digests(self.stack.file_helper(), &copy.place, &names).await?);
         Ok(manifest)
     }
 
@@ -124,12 +159,12 @@ impl CodeMove<'_> {
         before: &Manifest,
         target: &Manifest,
     ) -> Result<()> {
-        let cx = self.cx;
+        let cx = self.stack.cx;
         let release = &self.resolved.origin.release;
         let mut differing = before.list_differences(target);
         let is_left_out = |name: &String| self.is_left_out(&path.join(name));
         differing.retain(|name| !is_left_out(name));
-        let actual = read_digests(self.file_helper, &copy.place, &differing).await?;
+        let actual = read_digests(self.stack.file_helper(), &copy.place, &differing).await?;
         let mut plan = before.plan_move(target, &actual);
         plan.replaced.retain(|name| !is_left_out(name));
         let described = describe_source(self.policy, &copy.source);
@@ -140,9 +175,8 @@ impl CodeMove<'_> {
             cx.note(text).await;
         }
         let from = Mapping::new(release, &cx.root).to_release(path);
-        let replacing =
-            self.file_helper
-                .replace_files("replace", &from, &copy.place, &plan.replaced);
+        let helper = self.stack.file_helper();
+        let replacing = helper.replace_files("replace", &from, &copy.place, &plan.replaced);
         let doing = format!("give {described} the code of {}", release.name());
         replacing.await.map_err(|error| error.while_doing(doing))
     }
@@ -157,19 +191,15 @@ impl CodeMove<'_> {
 
     /// The working tree is never changed, so a service that writes to it can run no other code from there.
     async fn refuse_shared_code(&self, storage: &Storage, path: &Path) -> Result<()> {
-        let cx = self.cx;
+        let cx = self.stack.cx;
         let release = &self.resolved.origin.release;
         let treatment = self.policy.treatment(storage);
         if release.root == cx.root || ![Treatment::Shared, Treatment::Listed].contains(&treatment) {
             return Ok(());
         }
         let own = self.resolved.read_manifest(cx, path).await?;
-        let current = self
-            .cluster
-            .resolved(cx, &[])
-            .await?
-            .read_manifest(cx, path)
-            .await?;
+        let current = self.stack.cluster.resolved(cx, &[]).await?;
+        let current = current.read_manifest(cx, path).await?;
         let is_code =
             |name: &String| treatment == Treatment::Shared || current.tracked.contains(name);
         if !own.list_differences(&current).iter().any(is_code) {

@@ -43,7 +43,7 @@ impl Notes {
     pub fn add_job(&mut self, resolved: &Resolved, member: &str, image: Option<&str>) {
         let service = resolved.outline.service_of(member);
         if let Some(job) = service.filter(|service| service.lifetime == Lifetime::OneShot) {
-            let hash = hash_job(&resolved.model["services"][&job.name], image);
+            let hash = hash_job(&resolved.printed[&job.name], image);
             self.jobs.entry(member.into()).or_default().insert(hash);
         }
     }

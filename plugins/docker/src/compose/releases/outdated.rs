@@ -5,17 +5,17 @@ use std::path::{Path, PathBuf};
 use banquet_helper::copy_protocol::digest_file;
 use banquet_sdk::releases::{Outdated, Release};
 use banquet_sdk::{Context, Result, State};
+use banquet_stack::compose::model::{Definition, Model};
 use banquet_stack::compose::{Lifetime, Service, unused_variables};
 use banquet_system::text;
 use bollard::models::ContainerInspectResponse;
-use serde_json::Value;
 
 use super::edited::find_newer_file;
 use super::fingerprint::hash_image;
 use super::mounted_code::{list_mounted_paths, read_digests};
 use super::notes::{Notes, hash_job};
 use crate::compose::driver::Compose;
-use crate::compose::isolation::{container_name, escape, unescape};
+use crate::compose::isolation::container_name;
 use crate::compose::mounts::copies::Copies;
 use crate::compose::mounts::policy::{Policy, Source};
 use crate::compose::mounts::sharing::describe_source;
@@ -35,7 +35,7 @@ struct Review<'a> {
     /// With the variables of the converge.
     resolved: &'a Resolved,
     policy: Policy,
-    stored: Value,
+    stored: Model,
     service: &'a Service,
     /// None after a `recreate`.
     update: Option<&'a Update>,
@@ -85,8 +85,8 @@ impl Review<'_> {
         &self.stack.cx.identity.suite
     }
 
-    fn definition(&self, service: &Service) -> &Value {
-        &self.resolved.model["services"][&service.name]
+    fn definition(&self, service: &Service) -> &Definition {
+        &self.resolved.model.services[&service.name]
     }
 
     async fn inspect(&self, member: &str) -> Result<ContainerInspectResponse> {
@@ -127,14 +127,10 @@ impl Review<'_> {
         let image = self.inspect(self.suite()).await?.image.unwrap_or_default();
         let image = self.stack.engine.asked.inspect_image(&image).await.ok();
         let settings = serde_json::json!(image.and_then(|image| image.config)).to_string();
-        let mut paths: Vec<PathBuf> = self
-            .list_paths(self.suite())
-            .map(|(path, _)| path)
-            .collect();
-        let context = self.definition(self.service)["build"]["context"].as_str();
-        paths.extend(context.map(|path| self.policy.resolve(Path::new(&unescape(path)))));
+        let build = self.definition(self.service).build.as_ref();
+        let context = build.map(|build| self.policy.resolve(Path::new(&build.context)));
         let mut files = Vec::new();
-        for path in paths {
+        for path in self.list_paths(self.suite()).chain(context) {
             files.extend(
                 self.resolved
                     .list_code(self.stack.cx, &path)
@@ -163,10 +159,9 @@ impl Review<'_> {
         .await
     }
 
-    /// Each with whether `member` can write there.
-    fn list_paths(&self, member: &str) -> impl Iterator<Item = (PathBuf, bool)> {
+    fn list_paths(&self, member: &str) -> impl Iterator<Item = PathBuf> {
         let mounted = list_mounted_paths(self.resolved, &self.policy, member).into_iter();
-        mounted.map(|(_, path, is_writable)| (path, is_writable))
+        mounted.map(|mount| mount.path)
     }
 
     async fn find_old_code(&self) -> Result<Option<Outdated>> {
@@ -196,7 +191,7 @@ impl Review<'_> {
             return Ok(Some((describe(&file), false)));
         }
         let copies = Copies::read(&self.stored);
-        for (path, _) in self.list_paths(member) {
+        for path in self.list_paths(member) {
             let source = Source::Path(path.clone());
             let Some((copy, place)) = copies.find(&source).zip(copies.locate(&source)) else {
                 continue;
@@ -248,16 +243,16 @@ impl Review<'_> {
             return Ok(false);
         };
         let [own, other] = [self.service, job].map(|service| self.definition(service));
-        let shares_image = own["image"] == other["image"] && own["build"] == other["build"];
-        let image = update.image.as_deref().filter(|_| shares_image).map(escape);
-        Ok(!known.contains(&hash_job(other, image.as_deref())))
+        let shares_image = own.image == other.image && own.build == other.build;
+        let image = update.image.as_deref().filter(|_| shares_image);
+        Ok(!known.contains(&hash_job(&self.resolved.printed[&job.name], image)))
     }
 
     /// Whether both are built from the same files, and only the member has the last build.
     async fn has_new_image(&self, job: &str) -> Result<bool> {
         let [own, other] =
-            [self.suite(), job].map(|member| &self.stored["services"][member]["build"]);
-        if !own.is_object() || own != other {
+            [self.suite(), job].map(|member| self.stored.services.get(member)?.build.as_ref());
+        if own.is_none() || own != other {
             return Ok(false);
         }
         let own = self.inspect(self.suite()).await?;

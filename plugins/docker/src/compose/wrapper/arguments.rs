@@ -16,7 +16,7 @@ pub fn options_with_values(command: &str) -> &'static str {
         }
         "logs" => "-n --tail --since --until --index",
         "stop" | "restart" | "kill" | "down" => "-t --time --timeout -s --signal --rmi",
-        "up" | "start" => {
+        "up" | "start" | "create" => {
             "-t --timeout --wait-timeout --pull --scale --exit-code-from --attach --no-attach"
         }
         "inspect" => "-f --format --type",

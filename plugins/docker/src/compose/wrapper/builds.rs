@@ -3,14 +3,13 @@
 use std::io;
 use std::path::Path;
 
-use banquet_system::private;
-use serde_json::json;
+use banquet_stack::compose::model::Build;
 
 use super::arguments::Arguments;
 use super::definitions::resolve;
 use super::redirection::Caller;
 use crate::compose::build_context::Contexts;
-use crate::compose::isolation::{entries, escape, unescape};
+use crate::compose::stored_file::write_model;
 
 const FILE_OPTIONS: [&str; 2] = ["-f", "--file"];
 /// The words that can stand between `docker` and `build`.
@@ -49,18 +48,28 @@ impl Builds<'_> {
         let [context] = &arguments.operands[..] else {
             return Ok(None);
         };
-        let locate = |path: &str| escape(&self.caller.directory.join(path).to_string_lossy());
-        let mut build = json!({"context": locate(context)});
+        let locate = |path: &str| {
+            self.caller
+                .directory
+                .join(path)
+                .to_string_lossy()
+                .into_owned()
+        };
+        let original = locate(context);
         let dockerfile = arguments.take(&FILE_OPTIONS).pop();
-        if let Some(file) = dockerfile.as_ref().filter(|file| *file != "-") {
-            build["dockerfile"] = locate(file).into();
-        }
-        let original = build["context"].clone();
+        let mut build = Build {
+            context: original.clone(),
+            dockerfile: dockerfile
+                .as_deref()
+                .filter(|file| *file != "-")
+                .map(locate),
+            ..Build::default()
+        };
         Contexts::new(self.kitchen_dir, self.scratch).redirect_main_context(&mut build)?;
-        if build["context"] == original {
+        if build.context == original {
             return Ok(None);
         }
-        arguments.operands = vec![unescape(build["context"].as_str().unwrap_or_default())];
+        arguments.operands = vec![build.context];
         let file_option = dockerfile.map(|file| ("--file".into(), Some(file)));
         arguments.options.extend(file_option);
         Ok(Some(arguments.into_words()))
@@ -73,17 +82,17 @@ impl Builds<'_> {
             return Ok(None);
         }
         // Compose itself reports a file that it cannot read.
-        let Some(original) = resolve(self.caller, global.clone(), &[]) else {
+        let Some(original) = resolve(self.caller, global.clone(), &[], true) else {
             return Ok(None);
         };
         let mut model = original.clone();
-        let services = entries(&original["services"]).map(|(name, _)| name.clone());
-        Contexts::new(self.kitchen_dir, self.scratch).redirect(&mut model, services.collect())?;
+        let services: Vec<&str> = original.services.keys().map(String::as_str).collect();
+        Contexts::new(self.kitchen_dir, self.scratch).redirect(&mut model, &services)?;
         if model == original {
             return Ok(None);
         }
         let file = self.scratch.join("compose.json");
-        private::write(&file, model.to_string().as_bytes())?;
+        write_model(&file, &model)?;
         // Compose reads its own settings, and the secrets of a build, from the `.env` beside the first file.
         let first = global.take(&FILE_OPTIONS).into_iter().next();
         let first = first.map(|file| self.caller.directory.join(file));

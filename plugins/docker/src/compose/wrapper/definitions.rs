@@ -1,11 +1,10 @@
 //! Finds a call that defines a service otherwise than the cluster does.
 
+use banquet_stack::compose::Model;
 use banquet_system::os::is_same_file;
-use serde_json::Value;
 
 use super::arguments::Arguments;
 use super::redirection::{Caller, Redirection};
-use crate::compose::isolation::entries;
 
 /// The copy has its definitions already, so the variables and files of a call would have no effect.
 pub fn check_definitions(
@@ -28,25 +27,49 @@ pub fn check_definitions(
         !["-f", "--file", "--env-file"].contains(&name.as_str())
             || value.as_ref().is_some_and(is_known)
     });
-    let (wanted, plain) = (
-        resolve(caller, wanted, &[])?,
-        resolve(caller, plain, &redirection.list_changed_variables(caller))?,
-    );
-    let mut used = entries(&wanted["services"])
-        .filter(|(name, _)| services.is_empty() || services.contains(name));
-    let (name, _) = used.find(|(name, it)| plain["services"][name] != **it)?;
+    plain.take(&["--profile"]);
+
+    let has_names = !services.is_empty();
+    let wanted = resolve(caller, wanted, &[], has_names)?;
+    let plain = resolve(
+        caller,
+        plain,
+        &redirection.list_changed_variables(caller),
+        true,
+    )?;
+    let is_known = |name: &String| {
+        has_names
+            || redirection
+                .outline
+                .services
+                .iter()
+                .any(|service| service.name == *name)
+    };
+    let mut used = wanted
+        .services
+        .iter()
+        .filter(|(name, _)| !has_names || services.contains(name));
+    let (name, _) =
+        used.find(|(name, service)| !is_known(name) || plain.services.get(*name) != Some(service))?;
     Some(format!(
-        "the variables or files of this call add or change the service {name}, but the cluster is defined already. \
+        "the variables, profiles or files of this call add or change the service {name}, but the cluster is defined already. \
          Add them to `compose` in kitchen.yml, or use `run -e` or the step `converge` with `environment`."
     ))
 }
 
 /// The model of the files that `global` selects, without the variables in `unset`.
-pub fn resolve(caller: &Caller, global: Arguments, unset: &[&str]) -> Option<Value> {
+pub fn resolve(
+    caller: &Caller,
+    global: Arguments,
+    unset: &[&str],
+    has_all_profiles: bool,
+) -> Option<Model> {
     let plugin = (!caller.is_standalone).then(|| "compose".into());
     let words = plugin
         .into_iter()
         .chain(global.into_words())
-        .chain(["--profile=*", "config", "--format=json"].map(String::from));
-    serde_json::from_str(&caller.ask(&Vec::from_iter(words), unset)?).ok()
+        .chain(has_all_profiles.then(|| "--profile=*".into()))
+        .chain(["config", "--format=json"].map(String::from));
+    let printed = caller.ask(&Vec::from_iter(words), unset)?;
+    Model::from_json(printed.parse().ok()?).ok()
 }

@@ -3,10 +3,12 @@
 //!
 //! `program` is the kitchen under those names. It asks `translate` what a call means, which reads its
 //! `arguments` and compares them with the `redirection`. A third wrapper keeps the first two in reach behind `sudo`.
+//! A `copy_call` hands a command of Compose to the real one.
 //! `builds` gives a build a context without `.kitchen`. What a call may change is decided by the [guard](super::guard).
 
 mod arguments;
 mod builds;
+mod copy_call;
 mod definitions;
 mod order;
 mod program;

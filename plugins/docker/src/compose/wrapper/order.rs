@@ -178,7 +178,7 @@ mod tests {
                 "migrate": {"condition": "service_completed_successfully"},
             }},
         }});
-        Outline::from_model(&model).unwrap()
+        Outline::from_model(&banquet_stack::compose::Model::from_json(model).unwrap()).unwrap()
     }
 
     #[test]

@@ -19,6 +19,8 @@ use super::redirection::{Caller, Redirection};
 use super::sudo;
 use super::translate::{Translation, Translator};
 use crate::compose::secrets;
+use crate::compose::stack::NO_ATTESTATIONS;
+use crate::compose::stored_file::read_model;
 
 const SUDO: &str = "sudo";
 const PROGRAMS: [&str; 3] = ["docker", "docker-compose", SUDO];
@@ -135,10 +137,21 @@ fn redirect(
         .iter()
         .map(|argument| argument.to_string_lossy().into_owned())
         .collect();
+    let model = read_model(redirection.find_file(caller.is_upgrade())).map_err(io::Error::other)?;
+    // Each test has a socket of its own.
+    let test = blake3::hash(
+        caller
+            .variables
+            .get("KITCHEN_STEP_SOCKET")
+            .map_or(&[], |socket| socket.as_bytes()),
+    );
     let translator = Translator {
         redirection,
         caller,
+        model: model.as_ref(),
+        stopped: &wrappers.join(format!("stopped-{test}")),
     };
+    let scratch = &wrappers.join(format!("call-{}", std::process::id()));
     let translation = if caller.is_standalone {
         translator.compose(&words)
     } else {
@@ -146,7 +159,8 @@ fn redirect(
     };
     let mut command = Command::new(&caller.program);
     command.env("PATH", path);
-    match translation {
+    let mut model = model.unwrap_or_default();
+    let words = match translation {
         Translation::Unchanged => {
             // Tools such as tox keep the `PATH`, and remove `DOCKER_HOST`.
             if env::var_os("DOCKER_CONTEXT").is_none() {
@@ -160,37 +174,42 @@ fn redirect(
             let builds = Builds {
                 caller,
                 kitchen_dir: &redirection.kitchen_dir,
-                scratch: &wrappers.join(format!("build-{}", std::process::id())),
+                scratch,
             };
-            match builds.redirect(&words)? {
+            return match builds.redirect(&words)? {
                 Some(words) => replace_process(command.args(words)),
                 None => replace_process(command.args(arguments)),
+            };
+        }
+        Translation::Refuse(reason) => return Err(io::Error::other(reason)),
+        Translation::Skip(remark) => {
+            return writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS);
+        }
+        Translation::Call(words) => words,
+        Translation::OnCopy(steps, call) => {
+            let code = request_steps(&steps, path, call.is_none())?;
+            match call {
+                Some(call) if code == ExitCode::SUCCESS => {
+                    call.prepare(redirection, &mut model, scratch)?
+                }
+                _ => return Ok(code),
             }
         }
-        Translation::Refuse(reason) => Err(io::Error::other(reason)),
-        Translation::Call(words) => {
-            fs::File::options()
-                .append(true)
-                .open(wrappers.join(WRAPPER_CALLS))?
-                .write_all(b".")?;
-            let model = serde_json::from_slice(&fs::read(&redirection.copy_file)?)?;
-            command
-                .args(words)
-                .envs(secrets::list_variables(&model))
-                .envs(&redirection.variables);
-            process::apply_engine_detour(&mut command, &redirection.detour, None);
-            replace_process(&mut command)
-        }
-        Translation::Steps(steps) => request_steps(&steps, path),
-        Translation::Print(text) => writeln!(io::stdout(), "{text}").map(|()| ExitCode::SUCCESS),
-        Translation::Skip(remark) => {
-            writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS)
-        }
-    }
+    };
+    let mut calls = fs::File::options()
+        .append(true)
+        .open(wrappers.join(WRAPPER_CALLS))?;
+    calls.write_all(b".")?;
+    command.args(words).envs([NO_ATTESTATIONS]);
+    command
+        .envs(secrets::list_variables(&model))
+        .envs(&redirection.variables);
+    process::apply_engine_detour(&mut command, &redirection.detour, None);
+    replace_process(&mut command)
 }
 
-/// Stops at the first step that fails.
-fn request_steps(steps: &[String], path: &OsStr) -> io::Result<ExitCode> {
+/// Stops at the first step that fails. With `is_all`, the last step replaces this process.
+fn request_steps(steps: &[String], path: &OsStr, is_all: bool) -> io::Result<ExitCode> {
     let kitchen = env::var_os("KITCHEN_PROGRAM").unwrap_or_else(|| "kitchen".into());
     for (index, step) in steps.iter().enumerate() {
         let mut command = Command::new(&kitchen);
@@ -199,7 +218,7 @@ fn request_steps(steps: &[String], path: &OsStr) -> io::Result<ExitCode> {
             .args(env::var_os("KITCHEN_CLUSTER"))
             .arg(step);
         command.env("PATH", path).stdout(io::stderr());
-        if index + 1 == steps.len() {
+        if is_all && index + 1 == steps.len() {
             return replace_process(&mut command);
         }
         let code = run_to_end(&mut command)?;

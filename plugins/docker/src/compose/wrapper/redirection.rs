@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use banquet_sdk::project_copy::EngineDetour;
+use banquet_sdk::releases::COMMAND_VARIABLE;
 use banquet_sdk::{Context, Result};
 use banquet_stack::compose::{Outline, Project, read_env_file};
 use banquet_system::files::locate;
@@ -16,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::arguments::Arguments;
 use crate::compose::isolation::project_name;
 use crate::compose::settings::Settings;
-use crate::compose::stored_file::file_path;
+use crate::compose::stored_file::{file_path, upgrade_path};
 
 const LOOKUP_SECONDS: u64 = 60;
 
@@ -32,6 +33,7 @@ pub struct Redirection {
     pub is_shared: bool,
     pub copy_name: String,
     pub copy_file: PathBuf,
+    pub upgrade_file: PathBuf,
     pub kitchen_dir: PathBuf,
     /// Those of the key `compose`.
     pub variables: BTreeMap<String, String>,
@@ -51,6 +53,11 @@ pub struct Caller {
 }
 
 impl Caller {
+    /// Whether it is the project's own command for an upgrade.
+    pub fn is_upgrade(&self) -> bool {
+        self.variables.contains_key(COMMAND_VARIABLE)
+    }
+
     /// The output of the real program, if it succeeds. The time limit is that of the calling step.
     pub fn ask(&self, words: &[String], unset: &[&str]) -> Option<String> {
         let variables = self
@@ -101,11 +108,21 @@ impl Redirection {
             is_shared: settings.policy(cx)?.lists(&[&outline.name]),
             copy_name: project_name(&cx.identity),
             copy_file: file_path(cx),
+            upgrade_file: upgrade_path(cx),
             kitchen_dir: cx.kitchen_dir.clone(),
             variables: project.environment.clone(),
             detour: detour.clone(),
             has_redirected_ports: false,
         })
+    }
+
+    /// The Compose file of the copy, or of the release that a command for an upgrade deploys.
+    pub fn find_file(&self, is_upgrade: bool) -> &Path {
+        if is_upgrade {
+            &self.upgrade_file
+        } else {
+            &self.copy_file
+        }
     }
 
     /// The variables that the test has set, apart from those that steer Compose itself.
@@ -238,16 +255,6 @@ impl Redirection {
                 *value = Some(format!("{key}:{rest}"));
             }
         }
-    }
-
-    /// Any other name stays as it is.
-    pub fn members_of(&self, service: &str) -> Vec<String> {
-        let found = self
-            .outline
-            .services
-            .iter()
-            .find(|it| it.name == service && !it.members.is_empty());
-        found.map_or_else(|| vec![service.into()], |it| it.members.clone())
     }
 
     /// The member for the name or id of a container in the user's project, or in the copy.

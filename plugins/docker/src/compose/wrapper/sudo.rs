@@ -4,6 +4,8 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::{env, io, iter};
 
+use banquet_sdk::releases::COMMAND_VARIABLE;
+
 use super::arguments::Arguments;
 
 /// With these options, `sudo` does not run its operands.
@@ -21,8 +23,9 @@ const OTHER_MODES: [&str; 11] = [
     "--help",
 ];
 /// `kitchen step` finds the running kitchen through the last three. None is a secret, so `sudo` may log them.
-const PASSED_VARIABLES: [&str; 4] = [
+const PASSED_VARIABLES: [&str; 5] = [
     "DOCKER_HOST",
+    COMMAND_VARIABLE,
     "KITCHEN_CLUSTER",
     "KITCHEN_PROGRAM",
     "KITCHEN_STEP_SOCKET",

@@ -1,19 +1,23 @@
 //! Decides what a call of `docker` or `docker-compose` does in a test.
 
-use banquet_sdk::releases::TARGET_VARIABLE;
+use std::path::Path;
+
+use banquet_stack::compose::Model;
 use serde_json::json;
 
 use super::arguments::Arguments;
+use super::copy_call::CopyCall;
 use super::redirection::{Caller, Redirection};
 use super::{definitions, order};
+use crate::compose::releases::list_needed_members;
 
 /// They touch no container.
 const FILE_COMMANDS: [&str; 9] = [
     "build", "config", "convert", "help", "ls", "publish", "pull", "push", "version",
 ];
-const CONTAINER_COMMANDS: [&str; 16] = [
-    "attach", "cp", "diff", "exec", "inspect", "kill", "logs", "pause", "restart", "rm", "start",
-    "stats", "stop", "top", "unpause", "wait",
+const CONTAINER_COMMANDS: [&str; 17] = [
+    "attach", "cp", "diff", "exec", "inspect", "kill", "logs", "pause", "port", "restart", "rm",
+    "start", "stats", "stop", "top", "unpause", "wait",
 ];
 /// The steps for the commands that would otherwise look like interference from outside.
 const STEPS: [(&str, &str); 7] = [
@@ -30,16 +34,17 @@ const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
 const NO_REMOVAL: &str = "a test cannot remove a member. For a new container, use `docker compose up -d --force-recreate SERVICE`.";
 const NO_SCALING: &str =
     "a test cannot scale a service. Use the steps `create` and `destroy` on its replicas.";
+const NO_WATCHING: &str =
+    "`watch` cannot change the copy. Run `kitchen converge` after your edits.";
 const NO_ATTACHING: &str = "the cluster runs already. Add `-d`, or wait for a service with `{step: wait SERVICE, exit_code: 0}`.";
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum Translation {
     Unchanged,
     /// The real program gets these arguments.
     Call(Vec<String>),
-    /// The running kitchen does these steps.
-    Steps(Vec<String>),
-    Print(String),
+    /// The running kitchen does these steps, and then Compose acts on the copy.
+    OnCopy(Vec<String>, Option<CopyCall>),
     /// Succeeds with this remark.
     Skip(String),
     Refuse(String),
@@ -48,6 +53,10 @@ pub enum Translation {
 pub struct Translator<'a> {
     pub redirection: &'a Redirection,
     pub caller: &'a Caller,
+    /// None while the cluster does not exist.
+    pub model: Option<&'a Model>,
+    /// The file that lists the members which this test's commands have stopped.
+    pub stopped: &'a Path,
 }
 
 impl Translator<'_> {
@@ -65,6 +74,10 @@ impl Translator<'_> {
         };
         match translation {
             Translation::Call(rest) => Translation::Call([&words[..=start], &rest].concat()),
+            Translation::OnCopy(steps, Some(mut call)) => {
+                call.global.splice(..0, words[..=start].iter().cloned());
+                Translation::OnCopy(steps, Some(call))
+            }
             other => other,
         }
     }
@@ -72,13 +85,14 @@ impl Translator<'_> {
     pub fn compose(&self, words: &[String]) -> Translation {
         let (redirection, mut global) = (self.redirection, Arguments::parse("compose", words));
         let operands = std::mem::take(&mut global.operands);
-        // In an upgrade, the kitchen has the images already, and the user's tags must not move.
-        let is_skipped = |command: &str| {
-            self.find_upgrade_target().is_some() && ["build", "pull"].contains(&command)
+        let is_upgrade = self.caller.is_upgrade();
+        let is_for_copy = |command: &str| {
+            !FILE_COMMANDS.contains(&command)
+                || (is_upgrade && ["build", "pull", "push"].contains(&command))
         };
         let Some((command, rest)) = operands
             .split_first()
-            .filter(|it| !FILE_COMMANDS.contains(&it.0.as_str()) || is_skipped(it.0))
+            .filter(|(command, _)| is_for_copy(command))
         else {
             return Translation::Unchanged;
         };
@@ -91,16 +105,16 @@ impl Translator<'_> {
             return Translation::Unchanged;
         } else if let Some(translation) = self.without_copy(command) {
             return translation;
-        } else if is_skipped(command) {
+        } else if ["pull", "push"].contains(&command.as_str()) {
             return Translation::Skip(format!(
-                "skipped `{command}`: the kitchen provides the images of the release"
+                "skipped `{command}`: the kitchen provides the images that have a name"
             ));
         }
         // At its end, Compose stops all services that it has attached to.
         if let Some((_, Some(service))) = arguments
             .options
             .iter()
-            .find(|it| it.0 == "--exit-code-from")
+            .find(|(name, _)| name == "--exit-code-from" && !is_upgrade)
         {
             arguments.operands = vec![service.clone()];
         }
@@ -109,85 +123,112 @@ impl Translator<'_> {
             "up" => Some(&arguments.operands[..]),
             _ => None,
         };
-        if let Some(reason) = defined
-            .and_then(|it| definitions::check_definitions(redirection, self.caller, words, it))
+        let refusal = refuse(command, &arguments).map(String::from);
+        if let Some(reason) = refusal
+            .or_else(|| definitions::check_definitions(redirection, self.caller, words, defined?))
         {
             return Translation::Refuse(reason);
         }
-        self.name_members(command, &mut arguments);
-        if let Some(translation) = self.intercept(command, &arguments) {
-            return translation;
+        let (members, on_demand) = self.name_members(command, &mut arguments);
+        let mut steps = Vec::new();
+        if !is_upgrade {
+            if (on_demand.is_empty() || !members.is_empty())
+                && let Some(translation) = self.intercept(command, &arguments)
+            {
+                return translation;
+            }
+            if ["run", "up"].contains(&command.as_str()) && on_demand.is_empty() {
+                let stopped = self.list_stopped_dependencies(&members, &arguments);
+                if !stopped.is_empty() {
+                    steps = order::plan_start(&redirection.outline, &stopped, &[]);
+                }
+                arguments.options.push(("--no-deps".into(), None));
+            }
         }
         if command == "run" {
             redirection.redirect_volumes(&mut arguments);
         }
-        // Dependencies may be off on purpose.
-        if ["run", "up"].contains(&command.as_str()) {
-            arguments.options.push(("--no-deps".into(), None));
-        }
-        let directory = redirection.files.first().and_then(|it| it.parent());
-        let mut words = global.into_words();
-        words.extend(directory.map(|it| format!("--project-directory={}", it.display())));
-        words.extend(
-            redirection
-                .env_files
-                .iter()
-                .map(|file| format!("--env-file={}", file.display())),
-        );
-        words.push(format!("--project-name={}", redirection.copy_name));
-        words.push(format!("--file={}", redirection.copy_file.display()));
-        Translation::Call([words, vec![command.clone()], arguments.into_words()].concat())
+        let call = CopyCall {
+            global: global.into_words(),
+            command: command.clone(),
+            arguments,
+            on_demand,
+            is_upgrade,
+        };
+        Translation::OnCopy(steps, Some(call))
     }
 
-    /// In the copy, each replica is a service.
-    fn name_members(&self, command: &str, arguments: &mut Arguments) {
+    /// In the copy, each replica is a service. Returns the members that are named, and the names that the copy lacks.
+    fn name_members(&self, command: &str, arguments: &mut Arguments) -> (Vec<String>, Vec<String>) {
+        let is_defined = |name: &String| {
+            self.model
+                .is_some_and(|model| model.services.contains_key(name))
+        };
+        let list_members = |name: &str| {
+            let members = self.redirection.outline.members();
+            let own = members.filter(|(service, _)| service.name == name);
+            let members: Vec<String> = own
+                .map(|(_, member)| member.into())
+                .filter(is_defined)
+                .collect();
+            if members.is_empty() {
+                vec![name.into()]
+            } else {
+                members
+            }
+        };
         let index = arguments
             .take(&["--index"])
             .pop()
-            .and_then(|it| it.parse::<usize>().ok());
-        let one = |service: &str| {
-            let number = index.unwrap_or(1).max(1);
-            self.redirection
-                .members_of(service)
-                .get(number - 1)
-                .cloned()
-                .unwrap_or_else(|| format!("{service}-{number}"))
-        };
+            .and_then(|text| text.parse::<usize>().ok());
+        let mut named = Vec::new();
         if index.is_some() || ["attach", "cp", "exec", "port", "run"].contains(&command) {
-            replace_names(command, &mut arguments.operands, one);
+            let number = index.unwrap_or(1).max(1);
+            replace_names(command, &mut arguments.operands, |name| {
+                let member = list_members(name).into_iter().nth(number - 1);
+                let member = member.unwrap_or_else(|| format!("{name}-{number}"));
+                named.push(member.clone());
+                member
+            });
         } else {
-            arguments.operands = arguments
-                .operands
-                .iter()
-                .flat_map(|it| self.redirection.members_of(it))
-                .collect();
+            named.extend(
+                arguments
+                    .operands
+                    .iter()
+                    .flat_map(|name| list_members(name)),
+            );
+            arguments.operands.clone_from(&named);
         }
+        named.into_iter().partition(is_defined)
     }
 
     fn container_command(&self, command: &str, mut arguments: Arguments) -> Translation {
-        if command != "port" && !CONTAINER_COMMANDS.contains(&command) {
+        if !CONTAINER_COMMANDS.contains(&command) {
             return Translation::Unchanged;
         }
         let mut members = Vec::new();
         replace_names(command, &mut arguments.operands, |name| {
             let member = self.redirection.member_for_container(name);
             members.extend(member.clone());
-            member.map_or_else(|| name.into(), |it| self.redirection.container_of(&it))
+            member.map_or_else(
+                || name.into(),
+                |member| self.redirection.container_of(&member),
+            )
         });
-        if let ("port", [member], [_, port]) = (command, &members[..], &arguments.operands[..]) {
-            return self.print_port(member, port);
-        }
-        if members.is_empty() || command == "port" {
+        if members.is_empty() {
             return Translation::Unchanged;
+        } else if let Some(translation) = self.without_copy(command) {
+            return translation;
+        } else if self.caller.is_upgrade() {
+            return Translation::Call(arguments.into_words());
         }
-        let step = self
-            .find_action(command, &arguments)
-            .map(|action| self.plan_steps(action, &arguments, &members, false))
-            .filter(|_| members.len() == arguments.operands.len());
-        self.without_copy(command)
-            .or(step)
-            .or_else(|| (command == "rm").then(|| Translation::Refuse(NO_REMOVAL.into())))
-            .unwrap_or_else(|| Translation::Call(arguments.into_words()))
+        match self.find_action(command, &arguments) {
+            Some(action) if members.len() == arguments.operands.len() => {
+                self.plan_steps(action, &arguments, &members, false)
+            }
+            _ if command == "rm" => Translation::Refuse(NO_REMOVAL.into()),
+            _ => Translation::Call(arguments.into_words()),
+        }
     }
 
     /// For hooks before the creation of the cluster, or after its end.
@@ -197,7 +238,7 @@ impl Translator<'_> {
             self.redirection.outline.name
         );
         Some(match command {
-            _ if self.redirection.copy_file.exists() => return None,
+            _ if self.model.is_some() => return None,
             _ if self.redirection.is_shared => Translation::Unchanged,
             "down" | "kill" | "logs" | "ps" | "rm" | "stop" | "up" => {
                 Translation::Skip(format!("skipped `{command}`: {reason}"))
@@ -208,48 +249,16 @@ impl Translator<'_> {
 
     fn intercept(&self, command: &str, arguments: &Arguments) -> Option<Translation> {
         match (command, &arguments.operands[..]) {
-            ("port", [member, port])
-                if !arguments
-                    .options
-                    .iter()
-                    .any(|it| it.1.as_deref() == Some("udp")) =>
-            {
-                Some(self.print_port(member, port))
-            }
             ("down" | "rm", []) => Some(Translation::Skip(format!(
                 "skipped `{command}`: the cluster keeps its containers and data until the kitchen removes it after the test"
             ))),
             ("down" | "rm", _) => Some(Translation::Refuse(NO_REMOVAL.into())),
-            _ if command == "scale" || arguments.has(&["--scale"]) => {
-                Some(Translation::Refuse(NO_SCALING.into()))
-            }
-            ("up", []) if !arguments.has(&["-d", "--detach", "--wait"]) => {
-                Some(Translation::Refuse(NO_ATTACHING.into()))
-            }
-            ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
-            ("up", named) if self.find_upgrade_target().is_some() => {
-                let members = if named.is_empty() {
-                    "all".into()
-                } else {
-                    named.join(", ")
-                };
-                let step = json!({
-                    "step": format!("upgrade {members}"),
-                    "to": self.find_upgrade_target(),
-                    "dependencies": !arguments.has(&["--no-deps"]),
-                });
-                Some(Translation::Steps(vec![step.to_string()]))
-            }
+            ("up", [_, ..]) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
             _ => {
                 let action = self.find_action(command, arguments)?;
                 Some(self.plan_steps(action, arguments, &arguments.operands, true))
             }
         }
-    }
-
-    /// Set if the caller is the project's own command for an upgrade.
-    fn find_upgrade_target(&self) -> Option<Vec<String>> {
-        serde_json::from_str(self.caller.variables.get(TARGET_VARIABLE)?).ok()
     }
 
     /// The step that does the same as `command`, if the running kitchen takes steps from this caller.
@@ -277,38 +286,82 @@ impl Translator<'_> {
     ) -> Translation {
         let outline = &self.redirection.outline;
         if let Some(unknown) = named.iter().find(|name| outline.service_of(name).is_none()) {
-            return Translation::Refuse(format!("no such service: {unknown}"));
+            return Translation::Refuse(format!(
+                "{unknown} is not a member of the cluster. If it is a service, name it in a call of its own."
+            ));
+        }
+        if ["stop", "kill"].contains(&action) {
+            self.remember_stopped(named);
         }
         let running = || self.redirection.list_running(self.caller);
         let steps = match action {
             "resume" => order::plan_resume(outline, named, &running()),
             _ if !follows_dependencies => vec![format!("{action} {}", named.join(", "))],
-            "start" => order::plan_start(outline, named, &running()),
+            "start" => {
+                let stopped = self.list_stopped_dependencies(named, arguments);
+                order::plan_start(outline, &[named, &stopped].concat(), &running())
+            }
             "reboot" => order::plan_restart(outline, named, !arguments.has(&["--no-deps"])),
             _ => order::plan_other(outline, named, action),
         };
         if steps.is_empty() && action == "resume" {
             return Translation::Refuse("the service is not paused".into());
         }
-        Translation::Steps(
-            steps
-                .into_iter()
-                .map(|step| add_keys(step, arguments))
-                .collect(),
-        )
+        let steps = steps.into_iter().map(|step| add_keys(step, arguments));
+        Translation::OnCopy(steps.collect(), None)
     }
 
-    fn print_port(&self, member: &str, port: &str) -> Translation {
-        let suite = member
-            .replace(|it: char| !it.is_ascii_alphanumeric(), "_")
-            .to_ascii_uppercase();
-        let name = format!("KITCHEN_{suite}_PORT_{}", port.trim_end_matches("/tcp"));
-        match self.caller.variables.get(&name) {
-            Some(address) => Translation::Print(address.clone()),
-            None => Translation::Refuse(format!(
-                "port {port} of {member} is unknown: {name} is not set"
-            )),
+    /// No names stand for all members.
+    fn remember_stopped(&self, named: &[String]) {
+        let members = self.redirection.outline.members().map(|(_, member)| member);
+        let mut text = std::fs::read_to_string(self.stopped).unwrap_or_default();
+        for member in
+            members.filter(|member| named.is_empty() || named.iter().any(|name| name == member))
+        {
+            text += &format!("{member}\n");
         }
+        // Without the file, a later command only starts fewer dependencies.
+        let _ = std::fs::write(self.stopped, text);
+    }
+
+    /// The dependencies that Compose would start. One that a step has taken down stays off, because that is its purpose.
+    fn list_stopped_dependencies(&self, members: &[String], arguments: &Arguments) -> Vec<String> {
+        let outline = &self.redirection.outline;
+        let stopped = std::fs::read_to_string(self.stopped).unwrap_or_default();
+        if stopped.is_empty() || arguments.has(&["--no-deps"]) {
+            return Vec::new();
+        }
+        let running = self.redirection.list_running(self.caller);
+        let services = members
+            .iter()
+            .filter_map(|member| outline.service_of(member));
+        let mut needed: Vec<String> = services
+            .flat_map(|service| list_needed_members(outline, service))
+            .collect();
+        needed.retain(|member| {
+            stopped.lines().any(|line| line == member)
+                && !running.contains(member)
+                && !members.contains(member)
+        });
+        needed.sort();
+        needed.dedup();
+        needed
+    }
+}
+
+/// The reason why the copy cannot do `command`.
+fn refuse(command: &str, arguments: &Arguments) -> Option<&'static str> {
+    let is_detached = arguments.has(&["-d", "--detach", "--wait", "--no-start"]);
+    match command {
+        _ if command == "scale" || arguments.has(&["--scale"]) => Some(NO_SCALING),
+        _ if command == "watch" || arguments.has(&["--watch"]) => Some(NO_WATCHING),
+        "up" if arguments.operands.is_empty()
+            && !is_detached
+            && !arguments.has(&["--exit-code-from"]) =>
+        {
+            Some(NO_ATTACHING)
+        }
+        _ => None,
     }
 }
 
@@ -361,36 +414,44 @@ mod tests {
 
     use super::*;
 
-    /// A call is shown without the paths of the copy.
-    fn translate(line: &str, copy_file: &str) -> String {
+    /// A call of Compose is shown without the options that choose the copy.
+    fn translate(line: &str, has_copy: bool) -> String {
         let root = tempfile::tempdir().unwrap();
-        for name in ["compose.yaml", "other.yaml", "copy.json"] {
+        for name in ["compose.yaml", "other.yaml"] {
             std::fs::write(root.path().join(name), "").unwrap();
         }
-        let model = json!({"name": "shop", "services": {"web": {"scale": 2}, "db": {"container_name": "pg"}}});
-        let redirection = &Redirection {
-            files: vec![root.path().join("compose.yaml")],
-            outline: Outline::from_model(&model).unwrap(),
-            copy_name: "copy".into(),
-            copy_file: root.path().join(copy_file),
-            ..Redirection::default()
+        let parse =
+            |services| Model::from_json(json!({"name": "shop", "services": services})).unwrap();
+        let original = parse(json!({"web": {"scale": 2}, "db": {"container_name": "pg"}}));
+        let copy = parse(json!({"web-1": {}, "web-2": {}, "db": {}}));
+        let (variable, line) = line
+            .strip_prefix("upgrade: ")
+            .map_or(("KITCHEN_STEP_SOCKET", line), |rest| {
+                (banquet_sdk::releases::COMMAND_VARIABLE, rest)
+            });
+        let translator = Translator {
+            redirection: &Redirection {
+                files: vec![root.path().join("compose.yaml")],
+                outline: Outline::from_model(&original).unwrap(),
+                copy_name: "copy".into(),
+                ..Redirection::default()
+            },
+            caller: &Caller {
+                directory: root.path().into(),
+                variables: [(variable.into(), "s".into())].into(),
+                ..Caller::default()
+            },
+            model: has_copy.then_some(&copy),
+            stopped: &root.path().join("stopped"),
         };
-        let caller = &Caller {
-            directory: root.path().into(),
-            variables: [("KITCHEN_STEP_SOCKET".into(), "s".into())].into(),
-            ..Caller::default()
-        };
-        match (Translator {
-            redirection,
-            caller,
-        })
-        .docker(&shell_words::split(line).unwrap())
-        {
-            Translation::Call(mut words) => {
-                words.retain(|it| !it.contains(root.path().to_str().unwrap()));
-                words.join(" ")
+        match translator.docker(&shell_words::split(line).unwrap()) {
+            Translation::Call(words) => words.join(" "),
+            Translation::OnCopy(_, Some(call)) => {
+                [call.global, vec![call.command], call.arguments.into_words()]
+                    .concat()
+                    .join(" ")
             }
-            Translation::Steps(steps) => steps.concat(),
+            Translation::OnCopy(steps, None) => steps.concat(),
             other => format!("{other:?}"),
         }
     }
@@ -400,20 +461,17 @@ mod tests {
         for (line, expected) in [
             (
                 "compose exec -Tu web web ls -l web",
-                "compose --project-name=copy exec -T -u=web web-1 ls -l web",
+                "compose exec -T -u=web web-1 ls -l web",
             ),
             (
                 "compose -f ./compose.yaml exec --index 2 web ls",
-                "compose --project-name=copy exec web-2 ls",
+                "compose exec web-2 ls",
             ),
             (
                 "compose -pshop logs web -n 5",
-                "compose --project-name=copy logs -n=5 web-1 web-2",
+                "compose logs -n=5 web-1 web-2",
             ),
-            (
-                "compose cp web web:/a",
-                "compose --project-name=copy cp web web-1:/a",
-            ),
+            ("compose cp web web:/a", "compose cp web web-1:/a"),
             (
                 "container exec -i pg ls pg",
                 "container exec -i copy-db ls pg",
@@ -426,9 +484,15 @@ mod tests {
             ("compose -p other down", "Unchanged"),
             ("exec other ls pg", "Unchanged"),
             ("run pg", "Unchanged"),
+            ("upgrade: compose down -v", "compose down -v"),
+            (
+                "upgrade: compose up -dV web",
+                "compose up -d -V web-1 web-2",
+            ),
+            ("upgrade: rm -f pg", "rm -f copy-db"),
             ("container", "Unchanged"),
         ] {
-            assert_eq!(translate(line, "copy.json"), expected, "{line}");
+            assert_eq!(translate(line, true), expected, "{line}");
         }
     }
 
@@ -438,13 +502,13 @@ mod tests {
             "compose up -d --scale web=0",
             "--context default compose rm -sf db",
         ] {
-            assert!(translate(line, "copy.json").starts_with("Refuse"), "{line}");
+            assert!(translate(line, true).starts_with("Refuse"), "{line}");
         }
     }
 
     #[test]
     fn private_project_is_left_alone_without_a_copy() {
-        assert!(translate("compose down -v", "missing").starts_with("Skip"));
-        assert!(translate("exec pg dropdb shop", "missing").starts_with("Refuse"));
+        assert!(translate("compose down -v", false).starts_with("Skip"));
+        assert!(translate("exec pg dropdb shop", false).starts_with("Refuse"));
     }
 }

@@ -31,6 +31,10 @@ impl Dialer<'_> {
             };
             match dialed {
                 Err(_) if self.is_down(member) => return Err(DialError::Closed),
+                // A command for an upgrade may have removed its container for a while.
+                Err(_) if self.job.services.is_updating(&member.instance.suite) => {
+                    return Err(DialError::Closed);
+                }
                 Err(_) if self.is_paused(member) => {}
                 dialed => return dialed,
             }

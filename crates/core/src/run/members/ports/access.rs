@@ -110,7 +110,15 @@ impl Access {
         }
         claim_host_ports(job).await?;
         let guard = start_guard(job).await?;
-        let leases = lease_ports(job, command, scope).await?;
+        let mut leases = lease_ports(job, command, scope).await?;
+        let addresses = leases
+            .iter()
+            .map(|(port, lease)| (port.clone(), lease.forward.address))
+            .collect();
+        let chosen = job.ports.chosen_forwards().into_iter();
+        let of_living =
+            chosen.filter(|((suite, _), _)| job.members.of_suite(suite).is_some_and(Member::lives));
+        leases.extend(of_living.map(|(port, forward)| (port, Lease::new(forward))));
         let refreshed = join_all(leases.iter().map(|(_, lease)| lease.forward.refresh()));
         let _ = tokio::time::timeout(REFRESH_LIMIT, refreshed).await;
         // Another program may have taken a port while it was closed.
@@ -121,11 +129,9 @@ impl Access {
             return Err(failure);
         }
         let mut scope = scope.clone();
-        let addresses = leases.iter();
+
         scope.forwarded = Some(Arc::new(Forwarded {
-            addresses: addresses
-                .map(|(port, lease)| (port.clone(), lease.forward.address))
-                .collect(),
+            addresses,
             is_for_variables_only: command.is_for_variables_only,
             wrappers: guard.and_then(|guard| Some(guard.wrappers()?.into())),
             engine_detour: guard.map(|guard| guard.detour().clone()),

@@ -20,6 +20,9 @@ use crate::plan::{MemberPort, port_variable};
 use crate::run::members::dialer::RouteCache;
 use crate::run::mutex::locked;
 
+/// Each is probed before each local command, and a range in `ports` can have thousands.
+const MOST_CHOSEN_PORTS: usize = 500;
+
 /// The server's and the client's port of each connection.
 pub(super) type Connections = BTreeSet<(u16, u16)>;
 
@@ -50,6 +53,8 @@ pub(crate) struct PortTable {
     /// The named ports that only the files of services have.
     pub implicit: BTreeSet<MemberPort>,
     host_forwards: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
+    /// The forwards that stand for the host ports which the engine would choose.
+    chosen: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
     redirections: Mutex<Redirections>,
     /// Set before the first local command. As the last field, its locks outlive the forwards.
     pub(super) host: OnceCell<HostPorts>,
@@ -142,6 +147,34 @@ impl PortTable {
             .flat_map(|port| &port.host)
             .map(SocketAddr::port)
             .collect()
+    }
+
+    /// Gives each TCP port in `ports` an address on loopback: its host port if the job has that, or else a forward.
+    pub fn forward_mapped_ports(&self) -> io::Result<Vec<(String, u16, SocketAddr)>> {
+        let claimed = self.list_claimed();
+        let mut addresses = Vec::new();
+        for port in self
+            .of_services
+            .iter()
+            .filter(|port| port.is_mapped && !port.is_udp)
+        {
+            let own = (port.suite.clone(), port.port);
+            let address = match port.host.first() {
+                Some(address) if claimed.contains(&address.port()) => *address,
+                _ if locked(&self.chosen).len() >= MOST_CHOSEN_PORTS => continue,
+                _ => {
+                    let forward = self.forward(&own, false)?;
+                    locked(&self.chosen).push((own, forward.clone()));
+                    forward.address
+                }
+            };
+            addresses.push((port.suite.clone(), port.port, address));
+        }
+        Ok(addresses)
+    }
+
+    pub(super) fn chosen_forwards(&self) -> Vec<(MemberPort, Arc<Forward>)> {
+        locked(&self.chosen).clone()
     }
 
     /// The TCP port of a service to which `address` leads.

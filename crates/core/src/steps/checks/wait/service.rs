@@ -47,6 +47,9 @@ pub(crate) async fn wait_for_service(
                 {
                     None
                 }
+                (.., Health::Down(_)) if machine.is_dispensed() && cx.is_one_of_several() => {
+                    return Ok(());
+                }
                 _ => describe_lack(health.clone()),
             };
             if let Some(ports) = ports.as_ref().filter(|_| lack.is_none()) {

@@ -61,29 +61,6 @@ fn repair_service(service: &mut Value) {
     }
 }
 
-/// The service that has the container `name`, and the index of that replica.
-pub fn find_service_of_container<'a>(model: &'a Value, name: &str) -> Option<(&'a str, usize)> {
-    let project = model["name"].as_str().unwrap_or_default();
-    entries(&model["services"]).find_map(|(service, definition)| {
-        let number: usize = match definition["container_name"].as_str() {
-            Some(written) => (written == name).then_some(1)?,
-            None => name
-                .strip_prefix(&format!("{project}-{service}-"))?
-                .parse()
-                .ok()?,
-        };
-        Some((service.as_str(), number.checked_sub(1)?))
-    })
-}
-
-pub(super) fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    map.as_object().into_iter().flatten()
-}
-
-pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;

@@ -1,0 +1,103 @@
+//! The key `build`, and the images that a project makes.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::Named;
+use super::mounts::FileUse;
+use super::project::Model;
+
+keys! {
+    /// The key `build`.
+    Build {
+        context: String,
+        dockerfile: Option<String>,
+        dockerfile_inline: Option<String>,
+        args: Named<Option<String>>,
+        labels: Named<String>,
+        additional_contexts: Named<String>,
+        secrets: Vec<FileUse>,
+        tags: Vec<String>,
+    }
+}
+
+impl Build {
+    /// It need not exist.
+    pub fn locate_dockerfile(&self) -> PathBuf {
+        Path::new(&self.context).join(self.dockerfile.as_deref().unwrap_or("Dockerfile"))
+    }
+
+    /// Whether its Dockerfile is on the workstation.
+    pub fn has_sources(&self) -> bool {
+        Path::new(&self.context).is_dir()
+            && (self.dockerfile_inline.is_some() || self.locate_dockerfile().is_file())
+    }
+}
+
+impl Model {
+    /// The service whose build makes `image`. Without a name, Compose calls an image `PROJECT-SERVICE`.
+    pub fn find_builder(&self, image: &str) -> Option<&str> {
+        let (builder, _) = self.services.iter().find(|(name, service)| {
+            let default = format!("{}-{name}", self.name);
+            let own = service.image.as_ref().unwrap_or(&default);
+            service.build.is_some()
+                && own.trim_end_matches(":latest") == image.trim_end_matches(":latest")
+        })?;
+        Some(builder)
+    }
+
+    /// The services that a build of `names` builds: those with a `build`, and those that they have as contexts.
+    pub fn list_built<'a>(&'a self, names: &[&'a str]) -> BTreeSet<&'a str> {
+        let mut built = BTreeSet::new();
+        let mut pending = names.to_vec();
+        while let Some(name) = pending.pop() {
+            if let Some(service) = self.services.get(name)
+                && let Some(build) = &service.build
+                && built.insert(name)
+            {
+                let contexts = build.additional_contexts.values();
+                pending.extend(contexts.filter_map(|context| context.strip_prefix("service:")));
+            }
+        }
+        built
+    }
+
+    /// Lets `name`, and the builds that have it as a context, use the image that the engine has.
+    pub fn remove_build(&mut self, name: &str) {
+        let Some(service) = self.services.get_mut(name) else {
+            return;
+        };
+        service.build = None;
+        service.pull_policy = None;
+        let image = service.image.clone().unwrap_or_default();
+        let services = self.services.values_mut();
+        for build in services.filter_map(|service| service.build.as_mut()) {
+            for context in build.additional_contexts.values_mut() {
+                if context.strip_prefix("service:") == Some(name) {
+                    *context = format!("docker-image://{image}");
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn build_also_builds_its_contexts() {
+        let built = |contexts| json!({"build": {"additional_contexts": contexts}});
+        let model = Model::from_json(json!({"services": {
+            "app": built(json!({"a": "service:base", "b": "service:db", "c": "/data"})),
+            "base": built(json!({"cycle": "service:app"})),
+            "other": built(json!({})),
+            "db": {"image": "redis:7"},
+        }}));
+        let model = model.unwrap();
+        assert_eq!(model.list_built(&["app"]), ["app", "base"].into());
+        assert_eq!(model.list_built(&["other", "db"]), ["other"].into());
+    }
+}
