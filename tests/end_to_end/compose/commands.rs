@@ -11,7 +11,6 @@ $COMPOSE exec -T --index 2 web touch /seeded
 $COMPOSE cp test.sh db:/copied
 docker exec "$($COMPOSE config | sed -n 's/^name: //p')-db-1" touch /seeded
 $COMPOSE run --rm -T db touch /data/seeded
-test "$($COMPOSE port db 80)" = "$KITCHEN_DB_PORT_80"
 $COMPOSE run --rm -T -v "$($COMPOSE config | sed -n 's/^name: //p')_data:/named" db cp /named/seeded /named/again
 $COMPOSE unpause db 2>&1 | grep 'not paused'
 $COMPOSE pause db

@@ -4,10 +4,12 @@
 mod anonymous_volumes;
 mod bad_input;
 mod builds;
+mod changes;
 mod commands;
 mod configuration;
 mod corpus;
 mod crashes;
+mod deployments;
 mod edits;
 mod first_process;
 mod fixture;
@@ -30,6 +32,7 @@ mod restarts;
 mod secrets;
 mod services;
 mod startup;
+mod tools;
 mod updates;
 mod verdicts;
 
