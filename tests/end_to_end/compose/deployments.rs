@@ -213,6 +213,8 @@ services:
     let script = "$COMPOSE down\nsleep 2\n$COMPOSE up -d";
     for (limit, code) in [("1m", 0), ("1s", 10)] {
         let project = with_deployment(&[("compose.yaml", services)], script, &steps(limit));
-        project.kitchen("test --destroy=always").exits(code);
+        without_route(project, "")
+            .kitchen("test --destroy=always")
+            .exits(code);
     }
 }

@@ -123,14 +123,14 @@ fn own_command_moves_the_services_that_it_names() {
         {step: upgrade all, command: ./deploy}
         {step: exec web, command: test ! -e /app/obsolete}
         {step: exec db, command: grep 12 /data/schema}";
-    let script = "#!/bin/sh -e\n$COMPOSE pull\n$COMPOSE run --rm --no-deps -T job\n$COMPOSE up -d --no-deps web\n";
+    let script = "#!/bin/sh -e\n$COMPOSE pull\n$COMPOSE run --rm --no-deps -T job\n$COMPOSE up -d --no-deps --force-recreate web\n";
     let project = with_job(steps).script("deploy", script);
     project.kitchen("test --gate").succeeds();
     project.write_script("deploy", "#!/bin/sh\n$COMPOSE run --rm --no-deps -T job\n");
     project
         .kitchen("test --gate --destroy=always")
         .exits(10)
-        .prints("the command has not moved web-1, web-2");
+        .prints("the command has not restarted web-1, web-2");
     assert_nothing_is_left(&project);
 }
 

@@ -353,7 +353,12 @@ impl Routes for Compose {
         if let (RelayPlace::Network, Some(owner)) = (place, state.str(banquet_sdk::NETWORK_OWNER)) {
             state.set(find::ID, container_name(&cx.identity, owner));
         }
-        self.docker.relay(cx, &state, place).await
+        let relay = self.docker.relay(cx, &state, place).await;
+        // A command for an upgrade may have removed the container for a while.
+        if relay.is_err() && self.docker.status(cx, &state).await? == Status::Absent {
+            return Ok(None);
+        }
+        relay
     }
 }
 

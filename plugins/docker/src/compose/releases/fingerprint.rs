@@ -39,9 +39,14 @@ pub fn add_label(service: &mut Definition, new: &Fingerprint, stored: Option<&De
     if let Some(stored) = stored
         && let Some(old) = stored.labels.get(LABEL)
     {
-        if parse(stored.fingerprint.as_ref().unwrap_or(old)).as_ref() == Some(new) {
-            service.fingerprint.clone_from(&stored.fingerprint);
-            label.clone_from(old);
+        // Compose connects a container to a changed network by itself.
+        let without_networks = |mut parts: Fingerprint| {
+            parts.retain(|part, _| !part.starts_with(NETWORK));
+            parts
+        };
+        let current = parse(stored.fingerprint.as_ref().unwrap_or(old));
+        if current.map(without_networks) == Some(without_networks(new.clone())) {
+            service.fingerprint = Some(std::mem::replace(&mut label, old.clone()));
         } else if label == *old {
             // The container has got other files since it was labelled. Any other text replaces it.
             label.push(' ');

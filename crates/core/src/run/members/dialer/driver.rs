@@ -65,6 +65,11 @@ impl Dialer<'_> {
             member.lives()
                 && fault.is_none_or(|it| it.impact() != Impact::Off)
                 && !self.job.services.has_ended(&member.instance.suite)
+                && !self
+                    .job
+                    .services
+                    .addresses
+                    .is_contested(&member.instance.suite)
         };
         // A member that is off has no network, so another one of its driver stands in for it.
         let others = self.job.members.iter();

@@ -17,6 +17,7 @@ use crate::run::engine::expression::living;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
+use crate::run::services::names::NO_PORT;
 
 const RESOLVE_LIMIT: Duration = Duration::from_secs(5);
 
@@ -77,6 +78,12 @@ impl<'a> Dialer<'a> {
             }
             None => self.choose_workstation_sender(member, scope).await?,
         };
+        if target.port == NO_PORT
+            && member.is_some_and(|member| self.job.services.is_updating(&member.instance.suite))
+        {
+            // An upgrade may have removed the network of that address, and the default route must not get the request.
+            target.host = Some("127.0.0.1".into());
+        }
         let resolve = || resolve_address(&target, from, &known.peers);
         Ok(match sender {
             Sender::Process(words) => RequestPath::Process {

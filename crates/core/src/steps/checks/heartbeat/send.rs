@@ -146,10 +146,17 @@ async fn asked(
 }
 
 fn name_silencing_step(cx: StepContext<'_>, failure: Failure) -> Failure {
-    match cx.machine().ok().and_then(|machine| Some(machine.silenced_by()?.stored.step)) {
-        Some(step) => failure.hint(format!("`{step}` has taken down the member that sends the requests. Choose another one with `from`.")),
-        None => failure,
-    }
+    let Ok(machine) = cx.machine() else {
+        return failure;
+    };
+    let cause = match machine.silenced_by() {
+        Some(fault) => format!("`{}`", fault.stored.step),
+        None if machine.is_service_updating() => "The upgrade".into(),
+        None => return failure,
+    };
+    failure.hint(format!(
+        "{cause} has taken down the member that sends the requests. Choose another one with `from`."
+    ))
 }
 
 /// A probe with its expressions replaced.
