@@ -4,6 +4,7 @@
 mod anonymous_volumes;
 mod bad_input;
 mod builds;
+mod checkouts;
 mod commands;
 mod configuration;
 mod corpus;

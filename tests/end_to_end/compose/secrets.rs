@@ -174,6 +174,6 @@ fn kitchen_directory_stays_out_of_images() {
     project.kitchen("test --destroy=always").succeeds();
     // A build of the user's own finds no secret there afterwards.
     run(
-        "git diff --exit-code && ls .kitchen/releases/*/Dockerfile && ! grep -r hidden-value .kitchen",
+        "git diff --exit-code && ls .kitchen/releases/*/*/*/*/Dockerfile && ! grep -r hidden-value .kitchen",
     );
 }

@@ -52,14 +52,20 @@ impl ProjectRelease {
 
 /// The files may have had other names then, and an override file may be new.
 fn find_files(release: &Release, project: &Project, root: &Path) -> Result<Vec<String>> {
-    let top = Mapping::new(release, root).release_top;
+    let mapping = Mapping::new(release, root);
+    // An export also has the files beside the repository.
+    let top = release.export.as_ref().unwrap_or(&mapping.release_top);
     let is_own = |file: &String| {
         let path = normalize(&locate(file, &release.root));
         // Compose also searches the directories above, where an export has the working tree.
-        path.is_file() && (path.starts_with(&top) || Path::new(file).is_absolute())
+        path.is_file() && (path.starts_with(top) || Path::new(file).is_absolute())
     };
     let mut named = project.files.clone();
-    named.retain(is_own);
+    let is_beside = |file: &String| {
+        let path = normalize(&locate(file, &release.root));
+        path.is_file() && !path.starts_with(&mapping.working_top)
+    };
+    named.retain(|file| is_own(file) || is_beside(file));
     let mut usual = project.find_files(&release.root);
     usual.retain(is_own);
     let has_first = named.first() == project.files.first();

@@ -141,7 +141,6 @@ impl CodeReader {
         ]);
         command.arg(Path::new(".").join(inner));
         command.current_dir(&tree);
-        command.env("GIT_DIR", &repository.git_directory);
         command.env("GIT_WORK_TREE", &tree);
         let printed = Repository::run(command).ok()?;
         let mut files = Vec::new();

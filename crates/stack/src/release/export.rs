@@ -1,28 +1,37 @@
-//! Writes the files of a commit to `.kitchen/releases`.
-//!
-//! It checks them out with an index of its own. `git archive` would leave out submodules and files with
-//! `export-ignore`, and `git worktree` would change the repository.
+//! Keeps the checkouts of commits in `.kitchen/releases`. An export is the directory that has one of them.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::releases::Release;
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_system::scratch::Scratch;
+use banquet_system::files::{if_exists, remove_if_exists, walk};
 use banquet_system::{os, private};
+use sha2::{Digest, Sha256};
 
-use super::git::{Repository, split_items};
-use super::local_copies::{self, LOCK_EXTENSION};
+use super::checkout::check_out;
+use super::git::Repository;
+use super::metadata::Metadata;
+use super::settings::{EXCLUDE_FILE, Settings};
+use super::surroundings::{NAME_LENGTH, add_links, create_directories, locate_checkout};
+use super::usage::{self, LOCK_EXTENSION, Usage};
 
 const DIRECTORY: &str = ".kitchen/releases";
 /// The file beside an export whose time is that of its last use.
 const USE_EXTENSION: &str = "used";
+/// The file beside a complete export, with a digest of the checkout as it was made.
+const SEAL_EXTENSION: &str = "seal";
 const KEPT_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
-/// A larger ignored file is probably the result of a build of the new code.
-const LARGEST_LOCAL_FILE: u64 = 256 << 10;
-const SUBMODULE_MODE: &str = "160000";
+
+struct Export<'a> {
+    repository: &'a Repository,
+    commit: &'a str,
+    directory: PathBuf,
+    /// The top of the checkout.
+    top: PathBuf,
+}
 
 /// Points `release`, which is the working tree so far, to the files of `commit`.
 pub(super) fn export_commit(
@@ -31,56 +40,153 @@ pub(super) fn export_commit(
     release: &mut Release,
 ) -> Result<()> {
     let name = release.name();
-    let explain = |error: Error| error.while_doing(format!("export the release `{name}`"));
-    let root = os::real_path(&release.root)?;
-    let export = root.join(DIRECTORY).join(commit);
-    if !export.is_dir() {
-        remove_unused_exports(&root);
-        write_export(repository, commit, &root, &export).map_err(explain)?;
-    }
-    private::write(&export.with_extension(USE_EXTENSION), b"")?;
-    release.root = export
-        .components()
-        .chain(repository.prefix.components())
-        .collect();
-    if !release.root.is_dir() {
-        remove_export(&export);
+    let directory = choose_directory(&release.root, commit)?;
+    let export = Export {
+        repository,
+        commit,
+        top: locate_checkout(&directory, &repository.top),
+        directory,
+    };
+    let root: PathBuf = export.top.join(&repository.prefix).components().collect();
+    let provided = export
+        .provide()
+        .map_err(|error| error.while_doing(format!("check out the release `{name}`")));
+    if provided.is_err() || !root.is_dir() {
+        usage::lock_used().remove(&export.directory);
+        if usage::is_idle(&export.directory) {
+            remove_export(&export.directory);
+        }
+        provided?;
         let prefix = repository.prefix.display();
         return Err(refuse(format!(
             "the release `{name}` has no directory {prefix}"
         )));
     }
-    copy_local_files(repository, commit, &export).map_err(explain)?;
-    release.export = Some(export);
+    release.root = root;
+    release.export = Some(export.directory);
     Ok(())
+}
+
+/// A flat export of version 0.3.0 stays in use for as long as a machine may have mounted it.
+fn choose_directory(root: &Path, commit: &str) -> Result<PathBuf> {
+    let exports = locate_exports(root)?;
+    let flat = exports.join(commit);
+    for export in list_exports(root) {
+        if (export == flat || is_unused_for(&export, KEPT_FOR)) && usage::is_idle(&export) {
+            remove_export(&export);
+        }
+    }
+    if flat.is_dir() {
+        return Ok(flat);
+    }
+    Ok(exports.join(commit.get(..NAME_LENGTH).unwrap_or(commit)))
+}
+
+/// The directory of the exports, without links. It need not exist.
+fn locate_exports(root: &Path) -> Result<PathBuf> {
+    let exports = os::real_path(root)?.join(DIRECTORY);
+    let kitchen = exports.parent().and_then(|above| os::real_path(above).ok());
+    let real = kitchen.zip(exports.file_name());
+    let real = real.map(|(kitchen, name)| kitchen.join(name));
+    Ok(real.unwrap_or(exports))
+}
+
+impl Export<'_> {
+    fn provide(&self) -> Result<()> {
+        let seal = self.directory.with_extension(SEAL_EXTENSION);
+        let mut used = usage::lock_used();
+        if !seal.exists() {
+            used.remove(&self.directory);
+        }
+        let mut is_only_user = false;
+        let usage = match used.entry(self.directory.clone()) {
+            Entry::Vacant(entry) => {
+                entry.insert(Usage::begin(&self.directory, &self.top, &seal, || {
+                    is_only_user = true;
+                    self.repair(&seal)
+                })?)
+            }
+            Entry::Occupied(entry) => {
+                // An exploration has many runs, and each must find the release.
+                if !self.is_at_commit() {
+                    self.check_out()?;
+                }
+                entry.into_mut()
+            }
+        };
+        private::write(&self.directory.with_extension(USE_EXTENSION), b"")?;
+        add_links(&self.directory, &self.top, &self.repository.top);
+        let settings = Settings::find(self.repository, &self.top)?;
+        usage.copies.extend(settings.list_copies());
+        Ok(settings.copy(is_only_user)?)
+    }
+
+    /// Makes the checkout, unless it is exactly as it was made.
+    fn repair(&self, seal: &Path) -> Result<()> {
+        let metadata = Metadata::read(self.repository, self.commit, &self.top)?;
+        if fs::read(seal).is_ok_and(|stored| stored == self.digest(&metadata)) {
+            return Ok(());
+        }
+        remove_if_exists(seal)?;
+        // A mount would keep a removed directory, and a cluster may need the files that its commands have saved.
+        if !usage::may_be_mounted(&self.directory) {
+            if_exists(fs::remove_dir_all(&self.directory))?;
+        }
+        self.check_out()?;
+        Ok(private::write(seal, &self.digest(&metadata))?)
+    }
+
+    fn check_out(&self) -> Result<()> {
+        create_directories(&self.directory, &self.top)?;
+        check_out(
+            self.repository,
+            self.commit,
+            &self.top,
+            &self.repository.top,
+        )
+    }
+
+    fn is_at_commit(&self) -> bool {
+        let own = self
+            .repository
+            .open_other(&self.top.join(".git"), &self.top);
+        own.find_commit("HEAD")
+            .is_ok_and(|head| head.as_deref() == Some(self.commit))
+    }
+
+    /// Covers the names, sizes, times and modes of the files, and so needs no content.
+    fn digest(&self, metadata: &Metadata) -> Vec<u8> {
+        let mut hasher = Sha256::new();
+        hasher.update(format!("{metadata:?}"));
+        let entries = walk(&self.top, |entry| !entry.path().ends_with(EXCLUDE_FILE));
+        for entry in entries.flatten() {
+            hasher.update(entry.path().as_os_str().as_encoded_bytes());
+            if let Some(file) = entry.metadata().ok().filter(|found| !found.is_dir()) {
+                let facts = (file.len(), file.modified().ok(), file.permissions());
+                hasher.update(format!("{facts:?}"));
+            }
+        }
+        hex::encode(hasher.finalize()).into()
+    }
 }
 
 /// The exports of the project in `root`.
 pub fn list_exports(root: &Path) -> Vec<PathBuf> {
-    let root = os::real_path(root).unwrap_or_else(|_| root.into());
-    let entries = fs::read_dir(root.join(DIRECTORY)).into_iter().flatten();
+    let exports = locate_exports(root).unwrap_or_else(|_| root.join(DIRECTORY));
+    let entries = fs::read_dir(exports).into_iter().flatten();
     let paths = entries.flatten().map(|entry| entry.path());
     paths.filter(|path| path.is_dir()).collect()
 }
 
-/// An export that stays is only a cache, so errors are ignored.
+/// Follows no link. An export that stays is only a cache, so errors are ignored.
 pub fn remove_export(export: &Path) {
-    // Nobody must find a part of it under its name.
-    let doomed = export.with_extension("removed");
-    let _ = fs::rename(export, &doomed);
-    let _ = fs::remove_dir_all(doomed);
+    // Without its seal, nobody takes a part of it for the whole.
+    let _ = fs::remove_file(export.with_extension(SEAL_EXTENSION));
+    let _ = fs::remove_dir_all(export);
     let _ = fs::remove_file(export.with_extension(USE_EXTENSION));
     let _ = fs::remove_file(export.with_extension(LOCK_EXTENSION));
     if let Some(parent) = export.parent() {
         let _ = fs::remove_dir(parent);
-    }
-}
-
-fn remove_unused_exports(root: &Path) {
-    for export in list_exports(root) {
-        if is_unused_for(&export, KEPT_FOR) {
-            remove_export(&export);
-        }
     }
 }
 
@@ -91,127 +197,6 @@ pub fn is_unused_for(export: &Path, time: Duration) -> bool {
         .or_else(|_| export.metadata())
         .and_then(|found| found.modified());
     last_use.is_ok_and(|moment| moment.elapsed().is_ok_and(|idle| idle > time))
-}
-
-/// The directory appears when it is complete.
-fn write_export(repository: &Repository, commit: &str, root: &Path, export: &Path) -> Result<()> {
-    let scratch = Scratch::below(&root.join(".kitchen"))?;
-    private::directory(&root.join(DIRECTORY))?;
-    // The scratch directory can be on another file system, from which nothing can be renamed.
-    let unfinished = tempfile::tempdir_in(root.join(DIRECTORY))?;
-    let tree = unfinished.path().join("tree");
-    check_out(repository, commit, &tree, &scratch.path().join("index"))?;
-    match fs::rename(tree, export) {
-        // Another command has been faster.
-        Err(_) if export.is_dir() => Ok(()),
-        renamed => Ok(renamed?),
-    }
-}
-
-fn check_out(repository: &Repository, commit: &str, to: &Path, index: &Path) -> Result<()> {
-    let run = |arguments: &[&str]| {
-        let mut command = repository.command(arguments);
-        command.env("GIT_INDEX_FILE", index);
-        Repository::run(command)
-    };
-    fs::create_dir_all(to)?;
-    run(&["read-tree", commit])?;
-    run(&[
-        "checkout-index",
-        "--all",
-        &format!("--prefix={}/", to.display()),
-    ])?;
-    let listed = run(&["ls-files", "--stage", "-z"])?;
-    fs::remove_file(index)?;
-    for item in split_items(&listed) {
-        if let Some((facts, path)) = item.split_once('\t')
-            && let [SUBMODULE_MODE, commit, _] = facts.split(' ').collect::<Vec<_>>()[..]
-        {
-            check_out_submodule(repository, path, commit, &to.join(path), index)?;
-        }
-    }
-    Ok(())
-}
-
-fn check_out_submodule(
-    outer: &Repository,
-    path: &str,
-    commit: &str,
-    to: &Path,
-    index: &Path,
-) -> Result<()> {
-    let directory = outer.top.join(path);
-    // The working tree does without it too.
-    if fs::read_dir(&directory).is_ok_and(|mut entries| entries.next().is_none()) {
-        return Ok(());
-    }
-    if directory.join(".git").exists() {
-        let inner = Repository::find(&directory)?;
-        if inner.find_commit(commit)?.is_some() {
-            return check_out(&inner, commit, to, index);
-        }
-    }
-    let message = format!("its submodule {path} needs the commit {commit}, which this clone lacks");
-    Err(refuse(message).hint(format!(
-        "Fetch it in {path}. Or clone the release with `--recurse-submodules`, and name that directory."
-    )))
-}
-
-/// Gives the export the settings of this working copy, such as `.env`. Untracked code belongs to the new release.
-fn copy_local_files(repository: &Repository, commit: &str, export: &Path) -> Result<()> {
-    let list = [
-        "ls-files",
-        "-z",
-        "--others",
-        "--exclude-standard",
-        "--directory",
-    ];
-    let ignored = repository.ask(&[&list[..], &["--ignored"]].concat())?;
-    let untracked = repository.ask(&list)?;
-    let settings = split_items(&untracked).filter(|path| is_local_setting(path));
-    let is_small_file = |path: &&str| {
-        let found = repository.top.join(path).metadata();
-        found.is_ok_and(|found| found.is_file() && found.len() <= LARGEST_LOCAL_FILE)
-    };
-    let mut local: Vec<&str> = split_items(&ignored)
-        .chain(settings)
-        .filter(is_small_file)
-        .collect();
-    if local.is_empty() {
-        return Ok(());
-    }
-    let listed = repository.ask(&["ls-tree", "-r", "-z", "--name-only", commit])?;
-    let tracked: BTreeSet<&str> = split_items(&listed).collect();
-    local.retain(|path| !tracked.contains(path));
-    local_copies::register(export, local.iter().map(|path| export.join(path)))?;
-    for path in local {
-        let from = repository.top.join(path);
-        let to = export.join(path);
-        // A file that this user cannot read is of no use to the release either.
-        let Ok(content) = fs::read(&from) else {
-            continue;
-        };
-        if to.parent().is_some_and(Path::is_dir) && fs::read(&to).ok() != Some(content) {
-            banquet_system::files::remove_if_exists(&to)?;
-            fs::copy(from, to)?;
-        }
-    }
-    Ok(())
-}
-
-fn is_local_setting(path: &str) -> bool {
-    let name = path.rsplit('/').next().unwrap_or(path);
-    name.split('.')
-        .any(|part| ["env", "local", "override"].contains(&part))
-        && !is_source(name)
-}
-
-/// A module can have the name of a setting, as `env.py` has.
-fn is_source(name: &str) -> bool {
-    !name.starts_with('.')
-        && ![".env", ".yml", ".yaml"]
-            .iter()
-            .any(|ending| name.ends_with(ending))
 }
 
 pub(super) fn refuse(message: String) -> Error {

@@ -13,12 +13,31 @@ use tokio::process::Command;
 
 /// A partial clone and large files in LFS need the network.
 const LIMIT: Duration = Duration::from_secs(600);
-/// A hook of git sets these for its own repository.
-const INHERITED_VARIABLES: [&str; 4] = ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE", "GIT_PREFIX"];
-const SETTINGS: [&str; 3] = [
+/// These variables lead git to a repository, whatever its directory is. git sets some of them for a hook.
+pub const REPOSITORY_VARIABLES: [&str; 13] = [
+    "GIT_ALTERNATE_OBJECT_DIRECTORIES",
+    "GIT_COMMON_DIR",
+    "GIT_CONFIG",
+    "GIT_DIR",
+    "GIT_GRAFT_FILE",
+    "GIT_IMPLICIT_WORK_TREE",
+    "GIT_INDEX_FILE",
+    "GIT_NAMESPACE",
+    "GIT_OBJECT_DIRECTORY",
+    "GIT_PREFIX",
+    "GIT_QUARANTINE_PATH",
+    "GIT_SHALLOW_FILE",
+    "GIT_WORK_TREE",
+];
+const SETTINGS: [&str; 8] = [
     "core.fsmonitor=false",
-    "core.sparseCheckout=false",
+    "core.quotePath=false",
     "core.splitIndex=false",
+    "core.untrackedCache=false",
+    "gc.auto=0",
+    "index.sparse=false",
+    "maintenance.auto=false",
+    "submodule.recurse=false",
 ];
 
 #[derive(Clone, Debug)]
@@ -59,6 +78,32 @@ impl Repository {
         Ok(repository)
     }
 
+    /// The repository in `git_directory`, with `top` as its working tree. git looks for no other one.
+    pub fn open_other(&self, git_directory: &Path, top: &Path) -> Self {
+        Self {
+            program: self.program.clone(),
+            top: top.into(),
+            git_directory: git_directory.into(),
+            prefix: PathBuf::new(),
+        }
+    }
+
+    /// The directory that all linked working trees share.
+    pub fn find_common_directory(&self) -> Result<PathBuf> {
+        let printed = self.ask(&["rev-parse", "--git-common-dir"])?;
+        Ok(self.top.join(printed.trim_end_matches('\n')))
+    }
+
+    /// The keys and values of its configuration, or of the file that `options` name.
+    pub fn list_config(&self, options: &[&str]) -> Result<Vec<(String, String)>> {
+        let printed = self.ask(&[&["config", "--list", "-z"], options].concat())?;
+        let entries = split_items(&printed).map(|item| {
+            let (key, value) = item.split_once('\n').unwrap_or((item, "true"));
+            (key.into(), value.into())
+        });
+        Ok(entries.collect())
+    }
+
     pub fn find_commit(&self, name: &str) -> Result<Option<String>> {
         if name.starts_with('-') {
             return Ok(None);
@@ -91,7 +136,7 @@ impl Repository {
 
     pub fn command(&self, arguments: &[impl AsRef<OsStr>]) -> Command {
         let mut command = os::command(&self.program);
-        for name in INHERITED_VARIABLES {
+        for name in REPOSITORY_VARIABLES {
             command.env_remove(name);
         }
         for setting in SETTINGS {
@@ -99,6 +144,10 @@ impl Repository {
         }
         command.args(arguments).current_dir(&self.top);
         command.env("GIT_TERMINAL_PROMPT", "0");
+        if !self.git_directory.as_os_str().is_empty() {
+            command.env("GIT_DIR", &self.git_directory);
+            command.env("GIT_WORK_TREE", &self.top);
+        }
         command
     }
 

@@ -1,18 +1,21 @@
 //! Relates the paths of a release to those of the working tree.
 //!
 //! A project can use paths above its own directory, as `../app` from `deploy`. So the two directories are extended
-//! upwards for as long as their names agree.
+//! upwards: to the top of the checkout for a commit, and otherwise for as long as their names agree.
 
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::releases::Release;
 use banquet_system::os;
 
+use super::surroundings::count_levels;
+
 #[derive(Clone, Debug)]
 pub struct Mapping {
     pub release_top: PathBuf,
     pub working_top: PathBuf,
-    is_export: bool,
+    /// The number of directories above `release_top` that stand for those above `working_top`.
+    levels_above: usize,
 }
 
 impl Mapping {
@@ -23,16 +26,22 @@ impl Mapping {
         if release.root == root {
             release_top.clone_from(&working_top);
         }
-        while release_top != working_top
-            && release_top.file_name() == working_top.file_name()
-            && release_top.pop()
-        {
+        let export = release.export.as_deref();
+        let levels = export.map_or(0, count_levels);
+        let is_below_top = |own: &Path, working: &Path| match export {
+            Some(export) => own
+                .strip_prefix(export)
+                .is_ok_and(|inner| inner.iter().count() > levels),
+            None => own != working && own.file_name() == working.file_name(),
+        };
+        while is_below_top(&release_top, &working_top) && release_top.pop() {
             working_top.pop();
         }
         Self {
             release_top,
             working_top,
-            is_export: release.export.is_some(),
+            // A flat export has nothing beside it, but its files may name such a path.
+            levels_above: export.map_or(0, |_| levels.max(1)),
         }
     }
 
@@ -43,14 +52,11 @@ impl Mapping {
         if is_in_inner_tree {
             return path.into();
         }
-        // Beside a repository there can be other directories, and beside its export there are none.
-        let parents = self.release_top.parent().zip(self.working_top.parent());
-        let beside = || {
-            let (from, to) = parents.filter(|_| self.is_export)?;
-            rebase(path, from, to)
-        };
-        rebase(path, &self.release_top, &self.working_top)
-            .or_else(beside)
+        self.release_top
+            .ancestors()
+            .zip(self.working_top.ancestors())
+            .take(1 + self.levels_above)
+            .find_map(|(from, to)| rebase(path, from, to))
             .unwrap_or_else(|| path.into())
     }
 

@@ -9,6 +9,7 @@ use banquet_system::os;
 
 use super::export::{export_commit, refuse};
 use super::git::Repository;
+use super::sharing;
 
 const FORMS: &str = "A release is a git ref, a directory, or variables such as `TAG=1.4`.";
 
@@ -27,7 +28,10 @@ pub fn find_release(words: &[String], root: &Path) -> Result<Release> {
     }
     match &places[..] {
         [] => {}
-        [place] => find_place(place, &mut release)?,
+        [place] => {
+            sharing::begin(root);
+            find_place(place, &mut release)?;
+        }
         [first, second, ..] => {
             let message =
                 format!("a release has one ref or directory, and not `{first}` and `{second}`");

@@ -1,8 +1,12 @@
 //! The releases of the project, for the steps that move members or run a release's command.
 
 use std::path::Path;
+use std::time::SystemTime;
 
 use banquet_sdk::releases::Release;
+use banquet_stack::release::{Occasion, REPOSITORY_VARIABLES, share_files};
+use banquet_system::tasks::spawn_blocking;
+use tokio::process::Command;
 
 use super::cluster::ClusterService;
 use super::handles::StepContext;
@@ -10,6 +14,12 @@ use super::workstation::WorkstationService;
 use crate::event::Failure;
 use crate::run::releases::members::find_checkout;
 use crate::run::releases::upgrade::Move;
+
+#[derive(Clone, Copy, Debug)]
+enum Moment {
+    BeforeCommand,
+    AfterCommand,
+}
 
 impl<'a> ClusterService<'a> {
     /// Finds what the members of the step lack of the release with these `words`. It changes none of them.
@@ -48,6 +58,53 @@ impl WorkstationService<'_> {
             release.root.clone_from(root);
         }
         Ok(release)
+    }
+
+    /// Gives `command` the variables of `release`. Those that a hook of git has set would lead it to the user's repository.
+    pub(crate) fn set_release_variables(self, release: &Release, command: &mut Command) {
+        if release.root != self.project().root {
+            for name in REPOSITORY_VARIABLES {
+                command.env_remove(name);
+            }
+        }
+        command.envs(&release.variables);
+    }
+
+    /// Runs `command` of `release`. It sees the files that the commands of the working tree have saved, and they see its own.
+    pub(crate) async fn with_shared_files(
+        self,
+        release: &Release,
+        command: impl Future<Output = Result<(), Failure>>,
+    ) -> Result<(), Failure> {
+        self.share_files(release, Moment::BeforeCommand).await?;
+        let result = command.await;
+        let shared = self.share_files(release, Moment::AfterCommand).await;
+        result.and(shared)
+    }
+
+    async fn share_files(self, release: &Release, moment: Moment) -> Result<(), Failure> {
+        let StepContext { job, scope, .. } = self.0;
+        let root = self.project().root.clone();
+        if release.root == root {
+            return Ok(());
+        }
+        let subject = job.task.subject.name();
+        let occasion = Occasion {
+            name: format!("{:?} {subject} {:?} {moment:?}", job.run.id, scope.step),
+            run_start: SystemTime::now() - job.run.started.elapsed(),
+        };
+        let own = release.clone();
+        for file in spawn_blocking(move || share_files(&own, &root, &occasion)).await?? {
+            let message = format!(
+                "a command of the release `{}` has saved {}, but the commands of the working tree see your own file of that name. Remove yours if they need the new one",
+                release.name(),
+                file.display()
+            );
+            if job.releases.is_new_warning(&message) {
+                job.warn(&message).await;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -125,22 +125,33 @@ impl Execute for Run {
 
 impl Run {
     async fn run_command(&self, cx: StepContext<'_>) -> Result<(), Failure> {
-        let (scope, workstation) = (cx.scope, cx.workstation());
+        let workstation = cx.workstation();
         workstation.forget_checkpoints()?;
         let command = cx.expand_command(&self.command)?;
+        let release = workstation.locate_command(&self.release, &command).await?;
+        let running = Box::pin(self.run_in_release(cx, &command, &release));
+        workstation.with_shared_files(&release, running).await
+    }
+
+    async fn run_in_release(
+        &self,
+        cx: StepContext<'_>,
+        command: &str,
+        release: &Release,
+    ) -> Result<(), Failure> {
+        let (scope, workstation) = (cx.scope, cx.workstation());
         let (variables, project) = (workstation.variables(), workstation.project());
         let reports = &self.reports;
-        let release = workstation.locate_command(&self.release, &command).await?;
         let directory = self
             .cwd
             .as_ref()
             .map_or_else(|| release.root.clone(), |cwd| release.root.join(cwd));
-        let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
+        let line = Host::workstation(&project.kitchen(), &directory).prepare(command)?;
         let line = stop_locally_on_error(&line, &variables);
         let mut process = process::unlisted_shell(&cx.dialer().local_prefix(scope).await?, &line);
         process.current_dir(&directory);
         process.envs(&variables);
-        process.envs(&release.variables);
+        workstation.set_release_variables(release, &mut process);
         for (name, value) in &self.environment {
             process.env(name, cx.expand(value)?);
         }
@@ -166,7 +177,7 @@ impl Run {
                 .and_then(|status| {
                     scope.capture(Some(status.0), "");
                     let ended = status.into_result(&format!("`{command}`"));
-                    let why = || first_line::of_command(&command, &directory, status);
+                    let why = || first_line::of_command(command, &directory, status);
                     ended.map_err(|error| error.with_hints(why()))
                 })
                 .map_err(|error| {

@@ -1,6 +1,11 @@
+#[cfg(unix)]
+mod checkouts;
+mod sharing;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::rc::Rc;
 
 use banquet_sdk::releases::Release;
 use tempfile::TempDir;
@@ -8,7 +13,7 @@ use tempfile::TempDir;
 use super::*;
 
 struct Project {
-    _directory: TempDir,
+    directory: Rc<TempDir>,
     root: PathBuf,
 }
 
@@ -20,7 +25,7 @@ impl Project {
             .join("shop");
         fs::create_dir(&root).unwrap();
         Self {
-            _directory: directory,
+            directory: directory.into(),
             root,
         }
     }
@@ -63,6 +68,14 @@ impl Project {
             .unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Another directory beside this one's, for a clone or a linked working tree.
+    fn beside(&self, name: &str) -> Self {
+        Self {
+            directory: self.directory.clone(),
+            root: self.root.with_file_name(name),
+        }
     }
 
     fn find(&self, words: &str) -> banquet_sdk::Result<Release> {
