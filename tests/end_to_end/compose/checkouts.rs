@@ -116,7 +116,8 @@ fn commands_of_both_releases_share_a_token_but_spare_the_users_files() {
     );
     for _ in 0..2 {
         let ran = project.kitchen("test --destroy=always").succeeds();
-        ran.complains("has saved .env.test");
+        ran.prints("has saved .env.test")
+            .prints_no("runs in the working tree");
         assert_eq!(project.read(".env.test"), "mine");
         assert!(!project.has("token"));
     }

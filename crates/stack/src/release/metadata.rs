@@ -77,6 +77,7 @@ impl Metadata {
         for (directory, name) in [
             (&common, "shallow"),
             (&common, "info/attributes"),
+            (&common, "info/exclude"),
             (&source.git_directory, "info/sparse-checkout"),
         ] {
             if let Ok(text) = fs::read_to_string(directory.join(name)) {

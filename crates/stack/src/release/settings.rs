@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
-use banquet_system::files::{remove_if_exists, walk};
+use banquet_system::files::{if_exists, remove_if_exists, replace, walk};
 use banquet_system::os;
 
 use super::code::OWN_DIRECTORIES;
@@ -17,7 +17,6 @@ use super::usage::has_no_link_above;
 pub(super) const LARGEST_FILE: u64 = 256 << 10;
 /// A directory with more entries has data or packages.
 const MOST_ENTRIES: usize = 100;
-/// It names the copies, so that `git status` does not.
 pub(super) const EXCLUDE_FILE: &str = ".git/info/exclude";
 const SETTINGS_DIRECTORIES: [&str; 12] = [
     "certs",
@@ -54,7 +53,6 @@ pub(super) struct Settings {
     working_top: PathBuf,
     top: PathBuf,
     paths: BTreeSet<String>,
-    own_excludes: String,
     submodules: Vec<Self>,
 }
 
@@ -75,12 +73,10 @@ impl Settings {
         }
         let mut paths = list_local_files(repository, top, &tracked)?;
         paths.retain(|path| !tracked.contains(path.as_str()) && has_no_link_above(&top.join(path)));
-        let excludes = repository.find_common_directory()?.join("info/exclude");
         Ok(Self {
             working_top: repository.top.clone(),
             top: top.into(),
             paths,
-            own_excludes: fs::read_to_string(excludes).unwrap_or_default(),
             submodules,
         })
     }
@@ -93,15 +89,8 @@ impl Settings {
 
     /// A copy that is newer than its original may be the work of a running command, and stays unless `replaces_newer`.
     pub fn copy(&self, replaces_newer: bool) -> io::Result<()> {
-        let mut excludes = self.own_excludes.clone();
+        exclude_from_status(&self.top, &self.paths)?;
         for path in &self.paths {
-            excludes += "\n/";
-            for letter in path.chars() {
-                if r"\*?[ ".contains(letter) {
-                    excludes.push('\\');
-                }
-                excludes.push(letter);
-            }
             let from = self.working_top.join(path);
             let to = self.top.join(path);
             // A file that this user cannot read is of no use to the release either.
@@ -118,14 +107,37 @@ impl Settings {
                 fs::copy(from, to)?;
             }
         }
-        let file = self.top.join(EXCLUDE_FILE);
-        if has_no_link_above(&file) && fs::read_to_string(&file).ok().as_ref() != Some(&excludes) {
-            remove_if_exists(&file)?;
-            fs::write(file, excludes)?;
-        }
         let mut submodules = self.submodules.iter();
         submodules.try_for_each(|inner| inner.copy(replaces_newer))
     }
+}
+
+/// Keeps `git status` clean in the checkout at `top`, although the kitchen adds the files with these `paths`.
+pub(super) fn exclude_from_status<'a>(
+    top: &Path,
+    paths: impl IntoIterator<Item = &'a String>,
+) -> io::Result<()> {
+    let file = top.join(EXCLUDE_FILE);
+    let before = fs::read_to_string(&file).unwrap_or_default();
+    let lines: BTreeSet<&str> = before.lines().collect();
+    let mut text = before.clone();
+    for path in paths {
+        let mut pattern = String::from("/");
+        for letter in path.chars() {
+            if r"\*?[ ".contains(letter) {
+                pattern.push('\\');
+            }
+            pattern.push(letter);
+        }
+        if !lines.contains(pattern.as_str()) {
+            text.extend(["\n", &pattern]);
+        }
+    }
+    if text == before || !has_no_link_above(&file) {
+        return Ok(());
+    }
+    // A script may have removed `.git`.
+    if_exists(replace(&file, text.as_bytes())).map(drop)
 }
 
 fn list_local_files(

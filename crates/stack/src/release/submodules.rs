@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Error, Result};
+use banquet_sdk::{Error, ErrorKind, Result};
 use tempfile::TempDir;
 
-use super::export::refuse;
 use super::git::{Repository, split_items};
 
 const MODE: &str = "160000";
@@ -166,7 +165,7 @@ fn list_repositories(directory: &Path, found: &mut Vec<PathBuf>) {
 fn refuse_missing(link: &Link, working_path: &str) -> Error {
     let Link { path, commit } = link;
     let message = format!("its submodule {path} needs the commit {commit}, which this clone lacks");
-    refuse(message).hint(format!(
+    Error::new(ErrorKind::Config, message).hint(format!(
         "Fetch it in {working_path}. Or clone the release with `--recurse-submodules`, and name that directory."
     ))
 }

@@ -15,10 +15,12 @@ use crate::event::Failure;
 use crate::run::releases::members::find_checkout;
 use crate::run::releases::upgrade::Move;
 
+/// Each has its own first search for files, because a probe may save one only when it passes.
 #[derive(Clone, Copy, Debug)]
 enum Moment {
-    BeforeCommand,
-    AfterCommand,
+    Start,
+    Success,
+    Failure,
 }
 
 impl<'a> ClusterService<'a> {
@@ -35,7 +37,7 @@ impl<'a> ClusterService<'a> {
 
 impl WorkstationService<'_> {
     /// The directory and the variables for `command` of a release. If the release lacks a file that it names, the
-    /// directory is the working tree.
+    /// directory is the working tree. The release gets the files that the commands of the working tree have saved.
     pub(crate) async fn locate_command(
         self,
         words: &[String],
@@ -47,6 +49,7 @@ impl WorkstationService<'_> {
             return Ok(Release::working_tree(root));
         }
         let mut release = find_checkout(job, words).await?.release.clone();
+        self.share_files(&release, Moment::Start).await?;
         if let Some(file) = find_missing_file(command, &release.root, root) {
             let name = release.name();
             let message = format!(
@@ -70,16 +73,17 @@ impl WorkstationService<'_> {
         command.envs(&release.variables);
     }
 
-    /// Runs `command` of `release`. It sees the files that the commands of the working tree have saved, and they see its own.
-    pub(crate) async fn with_shared_files(
+    /// Gives the working tree the files that a command of `release` has saved. Returns the `result` of that command.
+    pub(crate) async fn finish_command(
         self,
         release: &Release,
-        command: impl Future<Output = Result<(), Failure>>,
+        result: Result<(), Failure>,
     ) -> Result<(), Failure> {
-        self.share_files(release, Moment::BeforeCommand).await?;
-        let result = command.await;
-        let shared = self.share_files(release, Moment::AfterCommand).await;
-        result.and(shared)
+        let moment = match result {
+            Ok(()) => Moment::Success,
+            Err(_) => Moment::Failure,
+        };
+        result.and(self.share_files(release, moment).await)
     }
 
     async fn share_files(self, release: &Release, moment: Moment) -> Result<(), Failure> {
@@ -96,7 +100,7 @@ impl WorkstationService<'_> {
         let own = release.clone();
         for file in spawn_blocking(move || share_files(&own, &root, &occasion)).await?? {
             let message = format!(
-                "a command of the release `{}` has saved {}, but the commands of the working tree see your own file of that name. Remove yours if they need the new one",
+                "a command of the release `{}` has saved {}, but the working tree keeps your own file of that name; remove it if other commands need the new one",
                 release.name(),
                 file.display()
             );

@@ -129,8 +129,8 @@ impl Run {
         workstation.forget_checkpoints()?;
         let command = cx.expand_command(&self.command)?;
         let release = workstation.locate_command(&self.release, &command).await?;
-        let running = Box::pin(self.run_in_release(cx, &command, &release));
-        workstation.with_shared_files(&release, running).await
+        let result = self.run_in_release(cx, &command, &release).await;
+        workstation.finish_command(&release, result).await
     }
 
     async fn run_in_release(

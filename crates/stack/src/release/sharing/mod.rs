@@ -11,18 +11,22 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Instant, SystemTime};
+use std::time::SystemTime;
 
 use banquet_sdk::releases::Release;
 use banquet_system::files::if_exists;
+use banquet_system::os;
 
 use self::ledger::Ledger;
 use self::tree::{Tree, Version};
 use super::mapping::Mapping;
+use super::settings::exclude_from_status;
 use super::usage::has_no_link_above;
 
-/// A command that repeats waits this many times as long as a search has taken, before it causes the next.
-const SEARCH_PAUSE_FACTOR: u32 = 20;
+/// A search looks at this many entries of each tree, the nearest first.
+const FULL_SEARCH: usize = 200_000;
+/// The same for a command that repeats, whose time may be measured.
+const SHORT_SEARCH: usize = 1000;
 
 /// By their roots. It belongs to the process, because the runs of an exploration share their files too.
 static PROJECTS: Mutex<BTreeMap<PathBuf, Project>> = Mutex::new(BTreeMap::new());
@@ -30,7 +34,7 @@ static PROJECTS: Mutex<BTreeMap<PathBuf, Project>> = Mutex::new(BTreeMap::new())
 /// The reason for a call of [`share_files`].
 #[derive(Clone, Debug)]
 pub struct Occasion {
-    /// Names the start or the end of a step of the run. If it repeats, new files may be found a little later.
+    /// Names the start or the end of a step of the run. If it repeats, the search for new files is short.
     pub name: String,
     /// Older files are the user's.
     pub run_start: SystemTime,
@@ -49,7 +53,6 @@ struct Pair {
     /// The files as they were after the last exchange, by their relative paths.
     known: BTreeMap<PathBuf, [Option<Version>; 2]>,
     occasions: BTreeSet<String>,
-    next_search: Instant,
 }
 
 fn lock_projects() -> MutexGuard<'static, BTreeMap<PathBuf, Project>> {
@@ -103,11 +106,10 @@ pub fn share_files(
         ],
         known: BTreeMap::new(),
         occasions: BTreeSet::new(),
-        next_search: Instant::now(),
     });
-    if pair.is_search_due(occasion) {
-        pair.search(project.start, &tops);
-    }
+    let is_first = pair.occasions.insert(occasion.name.clone());
+    let budget = if is_first { FULL_SEARCH } else { SHORT_SEARCH };
+    pair.search(project.start, &tops, budget);
     pair.exchange(project.start, &mut project.ledger)
 }
 
@@ -122,21 +124,15 @@ impl Project {
 }
 
 impl Pair {
-    fn is_search_due(&mut self, occasion: &Occasion) -> bool {
-        self.occasions.insert(occasion.name.clone()) || Instant::now() >= self.next_search
-    }
-
     /// A release can lie inside the working tree, so the search enters none of the `tops`.
-    fn search(&mut self, start: SystemTime, tops: &[PathBuf]) {
-        let began = Instant::now();
+    fn search(&mut self, start: SystemTime, tops: &[PathBuf], budget: usize) {
         for tree in &self.trees {
-            for name in tree.list_saved_files(start, tops) {
+            for name in tree.list_saved_files(start, tops, budget) {
                 if !self.trees.iter().any(|tree| tree.tracks(&name)) {
                     self.known.entry(name).or_default();
                 }
             }
         }
-        self.next_search = Instant::now() + began.elapsed() * SEARCH_PAUSE_FACTOR;
     }
 
     fn exchange(&mut self, start: SystemTime, ledger: &mut Ledger) -> io::Result<Vec<PathBuf>> {
@@ -157,7 +153,12 @@ impl Pair {
                     is_from_this_run: now[to].is_some_and(|version| version.time >= start),
                 };
                 match target.update(&paths[from], ledger)? {
-                    Update::Done => now[to] = Version::read(&paths[to]),
+                    Update::Done => {
+                        now[to] = Version::read(&paths[to]);
+                        if target.is_in_checkout {
+                            exclude_from_status(&self.trees[to].top, [&os::slashed(name)])?;
+                        }
+                    }
                     Update::Spared if to == 0 => spared.push(name.clone()),
                     Update::Spared | Update::Skipped => {}
                 }

@@ -1,7 +1,7 @@
 //! Finds the files that commands have saved in a directory, and tells them from code and from the results of builds.
 
 use std::collections::{HashSet, VecDeque};
-use std::fs::{self, Metadata};
+use std::fs::{self, DirEntry, Metadata};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -11,8 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::release::git::{Repository, split_items};
 use crate::release::settings::{LARGEST_FILE, is_generated};
 
-/// A search looks at this many entries, the nearest first.
-const MOST_ENTRIES: usize = 100_000;
 /// More new files in one directory are the work of a build or a database.
 const MOST_FILES_IN_DIRECTORY: usize = 32;
 const MOST_FILES: usize = 256;
@@ -66,42 +64,64 @@ impl Tree {
         }
     }
 
+    /// Also true below a submodule whose files git does not list.
     pub fn tracks(&self, name: &Path) -> bool {
-        self.tracked.contains(name)
+        name.ancestors().any(|part| self.tracked.contains(part))
     }
 
-    /// The relative paths of the files that were written since `start`. It does not look into `skipped`.
-    pub fn list_saved_files(&self, start: SystemTime, skipped: &[PathBuf]) -> Vec<PathBuf> {
+    /// The relative paths of the files that were written since `start`. It looks at `budget` entries, and not into `skipped`.
+    pub fn list_saved_files(
+        &self,
+        start: SystemTime,
+        skipped: &[PathBuf],
+        mut budget: usize,
+    ) -> Vec<PathBuf> {
+        let is_new = |found: Metadata| {
+            Version::from_metadata(&found).is_some_and(|version| version.time >= start)
+        };
         let mut saved = Vec::new();
         let mut pending = VecDeque::from([PathBuf::new()]);
-        let mut budget = MOST_ENTRIES;
-        while let Some(directory) = pending.pop_front().filter(|_| saved.len() < MOST_FILES) {
+        while budget > 0
+            && saved.len() < MOST_FILES
+            && let Some(directory) = pending.pop_front()
+        {
             let entries = fs::read_dir(self.top.join(&directory));
+            let entries: Vec<_> = entries
+                .into_iter()
+                .flatten()
+                .flatten()
+                .take(budget)
+                .collect();
+            budget -= entries.len();
+            if self.is_other_repository(&directory, &entries) {
+                continue;
+            }
             let mut files = Vec::new();
-            for entry in entries.into_iter().flatten().flatten().take(budget) {
-                budget -= 1;
+            for entry in entries {
                 let name = directory.join(entry.file_name());
-                let is_new = |found: Metadata| {
-                    Version::from_metadata(&found).is_some_and(|version| version.time >= start)
-                };
                 if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                     let is_skipped = is_generated(&entry.file_name().to_string_lossy())
                         || skipped.contains(&entry.path());
                     if !is_skipped {
                         pending.push_back(name);
                     }
-                } else if !self.tracks(&name) && entry.metadata().is_ok_and(is_new) {
+                } else if !self.tracked.contains(&name) && entry.metadata().is_ok_and(is_new) {
                     files.push(name);
                 }
             }
             if files.len() <= MOST_FILES_IN_DIRECTORY {
                 saved.append(&mut files);
             }
-            if budget == 0 {
-                break;
-            }
         }
         saved
+    }
+
+    /// A clone that a script has made is code, although no release tracks its files.
+    fn is_other_repository(&self, directory: &Path, entries: &[DirEntry]) -> bool {
+        let names = || entries.iter().map(DirEntry::file_name);
+        directory != Path::new("")
+            && names().any(|name| name == ".git")
+            && !names().any(|name| self.tracked.contains(&directory.join(name)))
     }
 }
 

@@ -140,4 +140,28 @@ fn code_stays_in_its_release() {
     assert!(run.share().is_empty());
     assert_eq!(project.git("status --short"), " M added\n?? token\n");
     assert_eq!(read(&run.release, "added"), None);
+    run.old.git("checkout .");
+    run.old.git("clean -fd");
+    project.write(&[("kitchen.log", "")]);
+    run.share();
+    assert!(read(&run.release, "kitchen.log").is_some());
+    assert_eq!(run.old.git("status --short"), "");
+}
+
+#[needs("git")]
+#[test]
+fn removed_submodule_and_new_clone_stay_in_their_release() {
+    let library = Project::with_commit(&[("page.html", "1")]);
+    let project = Project::with_commit(&[("app", "1")]);
+    project.git(&format!("submodule add {} lib", library.root.display()));
+    project.commit("v2");
+    project.git("submodule deinit lib");
+    project.git("rm lib");
+    project.commit("v3");
+    let run = Run::begin(&project, "v2");
+    assert!(read(&run.release, "lib/page.html").is_some());
+    run.old
+        .git(&format!("clone {} tool", library.root.display()));
+    run.share();
+    assert_eq!(project.git("status --short"), "");
 }
