@@ -5,6 +5,7 @@ mod anonymous_volumes;
 mod bad_input;
 mod builds;
 mod changes;
+mod checkouts;
 mod commands;
 mod configuration;
 mod corpus;

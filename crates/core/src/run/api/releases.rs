@@ -1,8 +1,12 @@
 //! The releases of the project, for the steps that move members or run a release's command.
 
 use std::path::Path;
+use std::time::SystemTime;
 
 use banquet_sdk::releases::Release;
+use banquet_stack::release::{Occasion, REPOSITORY_VARIABLES, share_files};
+use banquet_system::tasks::spawn_blocking;
+use tokio::process::Command;
 
 use super::cluster::ClusterService;
 use super::handles::StepContext;
@@ -10,6 +14,14 @@ use super::workstation::WorkstationService;
 use crate::event::Failure;
 use crate::run::releases::members::find_checkout;
 use crate::run::releases::upgrade::Move;
+
+/// Each has its own first search for files, because a probe may save one only when it passes.
+#[derive(Clone, Copy, Debug)]
+enum Moment {
+    Start,
+    Success,
+    Failure,
+}
 
 impl<'a> ClusterService<'a> {
     /// Finds what the members of the step lack of the release with these `words`. It changes none of them.
@@ -25,7 +37,7 @@ impl<'a> ClusterService<'a> {
 
 impl WorkstationService<'_> {
     /// The directory and the variables for `command` of a release. If the release lacks a file that it names, the
-    /// directory is the working tree.
+    /// directory is the working tree. The release gets the files that the commands of the working tree have saved.
     pub(crate) async fn locate_command(
         self,
         words: &[String],
@@ -37,6 +49,7 @@ impl WorkstationService<'_> {
             return Ok(Release::working_tree(root));
         }
         let mut release = find_checkout(job, words).await?.release.clone();
+        self.share_files(&release, Moment::Start).await?;
         if let Some(file) = find_missing_file(command, &release.root, root) {
             let name = release.name();
             let message = format!(
@@ -48,6 +61,54 @@ impl WorkstationService<'_> {
             release.root.clone_from(root);
         }
         Ok(release)
+    }
+
+    /// Gives `command` the variables of `release`. Those that a hook of git has set would lead it to the user's repository.
+    pub(crate) fn set_release_variables(self, release: &Release, command: &mut Command) {
+        if release.root != self.project().root {
+            for name in REPOSITORY_VARIABLES {
+                command.env_remove(name);
+            }
+        }
+        command.envs(&release.variables);
+    }
+
+    /// Gives the working tree the files that a command of `release` has saved. Returns the `result` of that command.
+    pub(crate) async fn finish_command(
+        self,
+        release: &Release,
+        result: Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let moment = match result {
+            Ok(()) => Moment::Success,
+            Err(_) => Moment::Failure,
+        };
+        result.and(self.share_files(release, moment).await)
+    }
+
+    async fn share_files(self, release: &Release, moment: Moment) -> Result<(), Failure> {
+        let StepContext { job, scope, .. } = self.0;
+        let root = self.project().root.clone();
+        if release.root == root {
+            return Ok(());
+        }
+        let subject = job.task.subject.name();
+        let occasion = Occasion {
+            name: format!("{:?} {subject} {:?} {moment:?}", job.run.id, scope.step),
+            run_start: SystemTime::now() - job.run.started.elapsed(),
+        };
+        let own = release.clone();
+        for file in spawn_blocking(move || share_files(&own, &root, &occasion)).await?? {
+            let message = format!(
+                "a command of the release `{}` has saved {}, but the working tree keeps your own file of that name; remove it if other commands need the new one",
+                release.name(),
+                file.display()
+            );
+            if job.releases.is_new_warning(&message) {
+                job.warn(&message).await;
+            }
+        }
+        Ok(())
     }
 }
 
