@@ -4,11 +4,13 @@
 use std::collections::HashSet;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::Session;
 use banquet_core::config::Report as Settings;
 use banquet_core::inspect::obstacle_problems;
+use banquet_core::matrix::Cluster;
 use banquet_core::plan::{self, Command, Plan};
 use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
 use banquet_core::run::{Cause, Control, Options, Outcome, RunHandle, Stop, SubjectSummary};
@@ -24,6 +26,7 @@ use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, places, show};
 use crate::cli::{approval, hold, provenance, records};
 use crate::report::stored::merge::store_attempt;
+use crate::report::terminal::ports;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -38,6 +41,8 @@ pub struct Run {
     partial: Vec<String>,
     /// The user who asked the server for it.
     by: Option<String>,
+    /// The clusters of which it says afterwards how to reach their services.
+    described_clusters: Vec<Arc<Cluster>>,
 }
 
 /// Runs `command` with the default options of a plan.
@@ -116,6 +121,7 @@ impl Run {
             out: Box::new(io::stdout()),
             partial: Vec::new(),
             by: None,
+            described_clusters: Vec::new(),
         }
     }
 
@@ -151,6 +157,13 @@ impl Run {
                 command,
                 Command::Heal | Command::Snapshot | Command::Restore
             );
+        if !matches!(
+            command,
+            Command::Destroy | Command::Heal | Command::Snapshot
+        ) && !matches!(run.report.style, Style::Quiet | Style::Json)
+        {
+            run.described_clusters = selection.clusters;
+        }
         Ok(run)
     }
 
@@ -249,9 +262,13 @@ impl Run {
             // It ends with the runtime.
             runtime.spawn(forward_stop_requests(inbox, stop.clone()).boxed());
         }
+        let program = self.report.program.clone();
         let renderer = show::show(self.report, self.out, runtime.handle().clone(), events);
         let summary = runtime.block_on_with_signals(run, &stop);
         let cause = renderer.join().unwrap_or(Some(Cause::Internal));
+        if !stop.soon.is_cancelled() {
+            runtime.block_on(show_ports(session, &self.described_clusters, &program));
+        }
         let advice = summary
             .subjects
             .iter()
@@ -266,6 +283,18 @@ impl Run {
         }
         Ok((cause.map_or(Exit::Success, Exit::from), summary.subjects))
     }
+}
+
+async fn show_ports(session: &Session, clusters: &[Arc<Cluster>], program: &str) {
+    let mut found = Vec::new();
+    for cluster in clusters {
+        found.push((
+            cluster.name.clone(),
+            session.list_service_ports(cluster).await,
+        ));
+    }
+    // A reader that has gone must not change the exit code.
+    let _ = mask::out().write_all(ports::describe(&found, program).as_bytes());
 }
 
 fn compose_containers(plan: &Plan, session: &Session) -> Option<HashSet<String>> {

@@ -1,5 +1,6 @@
 //! What a terminal or a pipe shows. `printer` writes lines, `blocks` holds them back, and `compose` and
-//! `folded` leave some out. `live` draws the `view` of what runs now. `summary`, `grid`, `failures` and `ending` close a run.
+//! `folded` leave some out. `live` draws the `view` of what runs now. `summary`, `grid`, `failures`, `ending` and
+//! `ports` close a run.
 
 pub mod blocks;
 pub mod compose;
@@ -8,6 +9,7 @@ pub mod failures;
 pub mod folded;
 pub mod grid;
 pub mod live;
+pub mod ports;
 pub mod printer;
 pub mod summary;
 pub mod view;

@@ -38,6 +38,34 @@ fn port_follows_the_service_and_refuses_while_it_is_dead() {
     }
 }
 
+#[needs("compose", "curl")]
+#[test]
+fn command_that_leaves_the_cluster_says_how_to_reach_it() {
+    let port = free_port();
+    let project = with_web("", port, "wait web");
+    let closed = format!("localhost:{port} is closed now");
+    let ran = project.kitchen("converge").succeeds().prints(&closed);
+    let (_, rest) = ran.out.split_once("Reach web at ").unwrap();
+    let address = rest.split_once(".\n").unwrap().0;
+    assert!(std::net::TcpStream::connect(address).is_ok(), "{address}");
+    let command = ran.out.lines().find(|line| line.contains("PROGRAM"));
+    let arguments = command.unwrap().trim().strip_prefix("kitchen ").unwrap();
+    project
+        .kitchen(&arguments.replace("PROGRAM", "./ask"))
+        .succeeds();
+    project
+        .kitchen("converge --format json")
+        .succeeds()
+        .prints_no(&closed);
+    project.kitchen("test").succeeds().prints_no(&closed);
+
+    without_route(with_web("", port, "wait web"), "")
+        .kitchen("converge")
+        .succeeds()
+        .prints(&closed)
+        .prints_no("Reach web");
+}
+
 /// `project` on a stand-in for the sockets of macOS, without a route to its containers.
 fn with_rules_of_macos(project: Project) -> Project {
     let setup = "ip address add 192.0.2.1/32 dev lo
