@@ -1,24 +1,27 @@
-//! The table of an upgrade, which answers "how can I deploy this?".
+//! "How to deploy": the advice on an upgrade, and the table of the experiments on which it rests.
 
 use std::collections::BTreeMap;
 
-use banquet_core::explore::{Exploration, Order, Trial, Upgrade};
-use banquet_sdk::releases::MOUNTED_CODE;
+use banquet_core::explore::{Advice, Exploration, Order, Trial, Upgrade};
 
-use super::table::{describe_symptoms, list, shown_by};
+use super::table::{list, shown_by};
 
+pub const WAY_BACK: &str = "To go back:";
 pub const TITLES: [&str; 3] = ["question", "answer", "details"];
-pub const LEGEND: &str = "UNSAFE in capitals fails the run. The outage is the time in which the check failed or hung.\nLong locks on large tables show only if `--prepare` stores that much data.";
+/// Those of SQL Server, Oracle, MySQL, PostgreSQL, PgBouncer and CockroachDB.
+const DATABASE_PORTS: [u16; 6] = [1433, 1521, 3306, 5432, 6432, 26257];
 
 /// The faults of the rows after the orders, each with its question.
 const QUESTIONS: [(&str, &str); 6] = [
-    ("rollback", "go back"),
-    ("forward", "go forward again"),
+    (ROLLBACK, "go back"),
+    (FORWARD, "go forward again"),
     (REDEPLOY, "restart a new replica"),
     ("waiting-jobs", "upgrade with waiting jobs"),
     ("slow-migration", "upgrade with a slow migration"),
     (INTERRUPTION, "interrupt the migration"),
 ];
+const FORWARD: &str = "forward";
+const ROLLBACK: &str = "rollback";
 const INTERRUPTION: &str = "interrupted-migration";
 const MIXED: &str = "mixed";
 const REDEPLOY: &str = "redeploy";
@@ -39,15 +42,6 @@ impl Row<'_> {
             self.answer.into(),
             self.details.clone(),
         ]
-    }
-
-    fn without_trial(question: &str, reason: &str) -> Self {
-        Self {
-            question: question.into(),
-            answer: "not tried",
-            details: reason.into(),
-            trial: None,
-        }
     }
 }
 
@@ -81,21 +75,55 @@ pub fn describe_changes(upgrade: &Upgrade) -> Vec<String> {
 
 /// The kitchen restarts more services than Compose does, and its answers rest on that.
 pub fn demand_restarts(upgrade: &Upgrade) -> Option<String> {
-    let is_mounted = |change: &String| change.starts_with(MOUNTED_CODE);
-    let members: Vec<String> = upgrade
-        .changes
-        .iter()
-        .filter(|(_, changes)| changes.iter().all(is_mounted))
-        .map(|(member, _)| member.clone())
-        .collect();
-    (!members.is_empty()).then(|| {
+    let services = upgrade.list_overlooked();
+    (!services.is_empty()).then(|| {
         format!(
             "Only mounted files change for {}. `docker compose up -d` restarts no running service for that, so your deployment must.",
-            list(&members)
+            list(&services)
         )
     })
 }
 
+/// The lines below the summary. Commands are indented.
+pub fn describe_advice(advice: &Advice) -> Vec<String> {
+    let indent = |commands: &[String]| -> Vec<String> {
+        let lines = commands.iter().flat_map(|command| command.lines());
+        lines.map(|line| format!("  {line}")).collect()
+    };
+    let mut lines = indent(&advice.commands);
+    lines.extend(advice.notes.clone());
+    if !advice.commands_back.is_empty() {
+        lines.push(WAY_BACK.into());
+        lines.extend(indent(&advice.commands_back));
+    }
+    lines
+}
+
+/// The sentences below the table, as far as they concern these `rows`.
+pub fn explain_rows(results: &Exploration, upgrade: &Upgrade, rows: &[Row<'_>]) -> Vec<String> {
+    let mut lines = Vec::new();
+    if rows.iter().any(|row| row.answer == "UNSAFE") {
+        lines.push("UNSAFE in capitals fails the run.".into());
+    }
+    if rows.iter().any(|row| row.details.starts_with("outage")) {
+        lines.push("The outage is the time in which the check failed or hung.".into());
+    }
+    let mut ports = results.map.edges.iter().flat_map(|edge| &edge.ports);
+    let has_database = ports.any(|(port, _)| DATABASE_PORTS.contains(port));
+    if has_database && rows.iter().any(|row| row.answer == "safe") {
+        lines.push(
+            "Long locks on large tables show only if `--prepare` stores that much data.".into(),
+        );
+        if let Some(reason) = upgrade.skipped.get(INTERRUPTION) {
+            lines.push(format!(
+                "If a server migrates when it starts, that was not interrupted: {reason}."
+            ));
+        }
+    }
+    lines
+}
+
+/// It leaves out the experiments that cannot apply to the cluster, or after a failure.
 pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>> {
     let list_trials = |fault: &'static str| {
         results
@@ -107,18 +135,8 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
     for trial in list_trials("upgrade") {
         rows.push(describe_trial(results, "upgrade all at once".into(), trial));
     }
-    rows.extend(
-        upgrade
-            .orders
-            .iter()
-            .map(|order| describe_order(results, order)),
-    );
-    rows.extend(
-        upgrade
-            .skipped
-            .get(MIXED)
-            .map(|reason| Row::without_trial(IN_TURN, reason)),
-    );
+    let orders = upgrade.orders.iter();
+    rows.extend(orders.filter_map(|order| describe_order(results, order)));
     for (fault, question) in QUESTIONS {
         let count = rows.len();
         for trial in list_trials(fault) {
@@ -128,44 +146,62 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
             };
             rows.push(describe_trial(results, question, trial));
         }
-        if rows.len() == count && !upgrade.changes.is_empty() {
-            let reason = upgrade
-                .skipped
-                .get(fault)
-                .map_or(explain_gap(results, fault), String::as_str);
-            rows.push(Row::without_trial(question, reason));
+        if rows.len() == count
+            && !upgrade.changes.is_empty()
+            && !upgrade.skipped.contains_key(fault)
+        {
+            rows.extend(describe_gap(results, question, fault));
         }
     }
     rows
 }
 
-/// Why an experiment that was planned has not run.
-fn explain_gap(results: &Exploration, fault: &str) -> &'static str {
+/// The row of an experiment that was planned and has not run. None if it needs one that has failed.
+fn describe_gap<'a>(results: &Exploration, question: &str, fault: &str) -> Option<Row<'a>> {
     let gaps = &results.not_covered;
     let has_fault = |name: &String| name.split(' ').next() == Some(fault);
     // No other experiment follows a `redeploy` on its machines.
     let can_explain = |name: &String| has_fault(name) || !name.starts_with(REDEPLOY);
-    if gaps.not_run.iter().any(has_fault) {
+    let reason = if gaps.not_run.iter().any(has_fault) {
         "the run has ended before it"
+    } else if has_failed(results, "upgrade") || (fault == FORWARD && has_failed(results, ROLLBACK))
+    {
+        return None;
     } else if gaps.unsupported.keys().any(can_explain) {
         "see what was not covered"
     } else {
-        "an experiment before it has failed"
-    }
+        "the run did not get to it"
+    };
+    Some(Row {
+        question: question.into(),
+        answer: "not tried",
+        details: reason.into(),
+        trial: None,
+    })
+}
+
+fn has_failed(results: &Exploration, fault: &str) -> bool {
+    let mut trials = results.experiments.iter();
+    trials.any(|trial| trial.fault == fault && results.is_safe(trial) == Some(false))
 }
 
 fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial) -> Row<'a> {
-    let symptoms = describe_symptoms(trial);
+    let broken = trial.broken.iter();
+    let symptoms: Vec<String> = broken.map(|rule| trial.describe_symptom(rule)).collect();
+    let symptoms = symptoms.join(" and ");
     let (answer, details) = match results.is_safe(trial) {
         Some(true) if trial.fault == INTERRUPTION => {
             ("safe", "as far as kills at its replies can show".into())
+        }
+        Some(true) if trial.fault == ROLLBACK && has_failed(results, FORWARD) => {
+            ("safe", "only if you never go forward again".into())
         }
         Some(true) => ("safe", describe_outage(trial.outage)),
         Some(false) if shown_by(&results.findings, trial).is_some() => ("UNSAFE", symptoms),
         Some(false) if shown_by(&results.accepted, trial).is_some() => {
             ("unsafe", format!("accepted: {symptoms}"))
         }
-        Some(false) => ("unsafe", format!("{symptoms}, but that rule is off")),
+        Some(false) => ("unsafe", format!("{symptoms}, but its rule is off")),
         None => (
             "unknown",
             trial
@@ -182,7 +218,7 @@ fn describe_trial<'a>(results: &Exploration, question: String, trial: &'a Trial)
     }
 }
 
-fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Row<'a> {
+fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Option<Row<'a>> {
     let question = format!("{IN_TURN}: {}", order.services.join(", "));
     let find = |name: &String| results.experiments.iter().find(|trial| trial.name == *name);
     let trials: Vec<&Trial> = order.experiments.iter().filter_map(find).collect();
@@ -190,14 +226,18 @@ fn describe_order<'a>(results: &'a Exploration, order: &Order) -> Row<'a> {
         .iter()
         .rfind(|trial| results.is_safe(trial) == order.is_safe);
     let Some(trial) = deciding else {
-        return Row::without_trial(&question, explain_gap(results, MIXED));
+        return describe_gap(results, &question, MIXED);
     };
     let mut row = describe_trial(results, question, trial);
     row.details = match order.is_safe {
+        Some(true) if order.experiments.len() > order.services.len() => {
+            let outage = describe_outage(order.outage);
+            format!("{outage}, with one replica before the others")
+        }
         Some(true) => describe_outage(order.outage),
         _ => format!("after {}: {}", trial.target, row.details),
     };
-    row
+    Some(row)
 }
 
 fn describe_outage(outage: Option<f64>) -> String {
@@ -231,9 +271,7 @@ mod tests {
         let mut results = Exploration::default();
         let gaps = &mut results.not_covered.unsupported;
         gaps.insert("redeploy app with an open request".into(), String::new());
-        assert_eq!(
-            explain_gap(&results, "forward"),
-            "an experiment before it has failed"
-        );
+        let row = describe_gap(&results, "", FORWARD).unwrap();
+        assert_eq!(row.details, "the run did not get to it");
     }
 }

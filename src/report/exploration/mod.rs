@@ -1,5 +1,7 @@
 //! The reports of `kitchen explore`. `table`, `delays` and `deployment` have the content that `text` and the HTML page share.
 
+#[cfg(test)]
+mod advice_tests;
 pub(super) mod delays;
 pub(super) mod deployment;
 pub(super) mod junit;

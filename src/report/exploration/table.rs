@@ -135,7 +135,7 @@ fn describe_cell(results: &Exploration, trial: &Trial) -> String {
 }
 
 /// What the cluster did in `trial`, with the names of the rules that it broke.
-pub fn describe_symptoms(trial: &Trial) -> String {
+fn describe_symptoms(trial: &Trial) -> String {
     let describe = |rule: &String| format!("{} (rule `{rule}`)", trial.describe_symptom(rule));
     let symptoms: Vec<String> = trial.broken.iter().map(describe).collect();
     symptoms.join(" and ")

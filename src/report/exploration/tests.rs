@@ -7,7 +7,7 @@ use serde_json::{Value, from_value, json};
 use super::text::{describe_update, summarize};
 
 /// An experiment without a broken rule. `changes` replaces some of its keys.
-fn trial(fault: &str, target: &str, changes: &Value) -> Value {
+pub(super) fn trial(fault: &str, target: &str, changes: &Value) -> Value {
     let mut trial = json!({
         "name": format!("{fault} {target}"), "target": target, "fault": fault, "variation": "brief",
         "broken": [], "outage": 2.6, "recovery": 0.4, "noticed": true, "restarted": false,
@@ -19,12 +19,18 @@ fn trial(fault: &str, target: &str, changes: &Value) -> Value {
     trial
 }
 
-fn broken(fault: &str, target: &str, rule: &str, symptom: &str) -> Value {
+pub(super) fn broken(fault: &str, target: &str, rule: &str, symptom: &str) -> Value {
     let changes = json!({"broken": [rule], "symptoms": {rule: symptom}});
     trial(fault, target, &changes)
 }
 
-fn finding(experiment: &str, rule: &str, symptom: &str, message: &str, log: &str) -> Value {
+pub(super) fn finding(
+    experiment: &str,
+    rule: &str,
+    symptom: &str,
+    message: &str,
+    log: &str,
+) -> Value {
     let (fault, member) = experiment.split_once(' ').unwrap();
     json!({
         "rule": rule, "symptom": symptom, "severity": "damage", "members": [member], "fault": fault,
@@ -33,7 +39,7 @@ fn finding(experiment: &str, rule: &str, symptom: &str, message: &str, log: &str
     })
 }
 
-fn results(experiments: &[Value], findings: &[Value]) -> Exploration {
+pub(super) fn results(experiments: &[Value], findings: &[Value]) -> Exploration {
     let service = |name: &str| json!({"name": name, "members": [name], "entrances": []});
     let services = ["app", "db", "queue"].map(service);
     let mut results = Exploration::default();
@@ -152,6 +158,8 @@ fn deployment_table_says_what_is_unsafe() {
         ],
         &[finding("rollback all", "rolls-back", symptom, message, log)],
     );
-    results.upgrade = from_value(json!({"from": "v1", "changes": {"app": ["image"]}})).unwrap();
+    let skipped = json!({"waiting-jobs": "", "slow-migration": "", "interrupted-migration": ""});
+    let upgrade = json!({"from": "v1", "changes": {"app": ["image"]}, "skipped": skipped});
+    results.upgrade = from_value(upgrade).unwrap();
     assert_snapshot!(summarize(&results, "kitchen"));
 }

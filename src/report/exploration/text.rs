@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use banquet_core::explore::{Exploration, Finding, Severity, Update};
+use banquet_core::explore::{Exploration, Finding, Severity, Update, Upgrade};
 use banquet_core::news::choose_telling;
 use banquet_core::timeline::sequence::Diagram;
 use banquet_core::verdict::duration;
@@ -41,9 +41,13 @@ pub fn describe_update(update: &Update<'_>, program: &str) -> String {
             ),
             [],
         ),
+        // The summary has the finding itself.
         Update::Found(finding) => block(
             ALARM,
-            &title("Finding", finding),
+            &format!(
+                "Found: {}. The summary has the details. To reproduce it:",
+                finding.describe_symptom()
+            ),
             [finding.reproduce_command(program)],
         ),
     }
@@ -64,22 +68,7 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         ));
     }
     if let Some(upgrade) = &results.upgrade {
-        let mut changes = deployment::describe_changes(upgrade);
-        changes.extend(deployment::demand_restarts(upgrade));
-        if !changes.is_empty() {
-            blocks.push(block(HEADING, "What changes", changes));
-        }
-        let mut rows = vec![deployment::TITLES.map(String::from).into()];
-        rows.extend(
-            deployment::list_rows(results, upgrade)
-                .iter()
-                .map(|row| row.cells().into()),
-        );
-        if rows.len() > 1 {
-            let mut lines = align(&rows);
-            lines.extend(deployment::LEGEND.lines().map(String::from));
-            blocks.push(block(HEADING, &deployment::describe_title(upgrade), lines));
-        }
+        blocks.extend(describe_upgrade(results, upgrade));
     }
     if !results.single_points_of_failure.is_empty() {
         blocks.push(block(
@@ -129,6 +118,27 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         [],
     ));
     blocks.join("\n")
+}
+
+fn describe_upgrade(results: &Exploration, upgrade: &Upgrade) -> Vec<String> {
+    let mut blocks = Vec::new();
+    let mut changes = deployment::describe_changes(upgrade);
+    changes.extend(deployment::demand_restarts(upgrade));
+    if !changes.is_empty() {
+        blocks.push(block(HEADING, "What changes", changes));
+    }
+    if let Some(advice) = results.advise() {
+        let rows = deployment::list_rows(results, upgrade);
+        let mut cells = vec![deployment::TITLES.map(String::from).into()];
+        cells.extend(rows.iter().map(|row| row.cells().into()));
+        let mut lines = vec![advice.summary.clone()];
+        lines.extend(deployment::describe_advice(&advice));
+        lines.push(String::new());
+        lines.extend(align(&cells));
+        lines.extend(deployment::explain_rows(results, upgrade, &rows));
+        blocks.push(block(HEADING, &deployment::describe_title(upgrade), lines));
+    }
+    blocks
 }
 
 /// For `kitchen report`.

@@ -31,6 +31,9 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
         json!(["upgrades", "upgrade", ["store"]])
     );
     assert_eq!(results["upgrade"]["changes"], json!({"store": ["files"]}));
+    let advice = results["upgrade"]["advice"]["summary"].as_str().unwrap();
+    assert!(advice.starts_with("Do not deploy."), "{advice}");
+    assert_eq!(ran.err.matches("After the upgrade from v1").count(), 1);
     assert_eq!(processes(&project), 0);
 
     let reproducer = finding["reproducer"].as_str().unwrap();
@@ -50,12 +53,16 @@ fn failed_rollback_is_a_finding_unless_it_is_accepted_or_its_rule_is_off() {
         .exits(10)
         .prints_in_order(&[
             "store: files",
+            "Deploy all at once. You cannot go back.",
             "upgrade all at once",
             "safe",
             "go back",
             "UNSAFE",
         ])
-        .prints("Finding (rolls-back): After the way back to v1");
+        .prints("Finding (rolls-back): After the way back to v1")
+        .prints_no("not tried")
+        .prints_no("docker compose");
+    assert!(project.read("page.html").contains("You cannot go back."));
     assert!(project.read("page.html").contains(">UNSAFE</a>"));
     assert_eq!(project.read("junit.xml").matches("<failure").count(), 1);
     project
@@ -70,12 +77,12 @@ fn failed_rollback_is_a_finding_unless_it_is_accepted_or_its_rule_is_off() {
     project
         .kitchen(command)
         .succeeds()
-        .prints("unsafe     accepted");
+        .prints("unsafe  accepted");
     project.write("kitchen.local.yml", "explore: {rules: {rolls_back: false}}");
     project
         .kitchen(command)
         .succeeds()
-        .prints("does not survive a rollback (rule `rolls-back`), but that rule is off");
+        .prints("the check keeps failing, but its rule is off");
 }
 
 #[needs("time", "sandbox")]

@@ -105,6 +105,8 @@ pub(super) fn conclude(results: &mut Exploration, stack: &Stack) {
         unrepeated::file_waiting(results, stack);
     }
     classify_members(results);
+    // The advice quotes the results.
+    results.mask(stack.session.secrets());
     conclusion::draw_answers(results);
     if results.error.is_none() && results.findings.is_empty() {
         results.error = results.unconfirmed.iter().find_map(|finding| {

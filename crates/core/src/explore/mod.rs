@@ -34,6 +34,7 @@ pub use scenarios::{describe_fault, list_faults, needs_work};
 pub use settings::{Concurrency, Settings};
 pub use shared::{Options, Update};
 pub use stack::Stack;
+pub use upgrade::advice::{Advice, Way};
 
 use crate::state::{Found, Lock, Project};
 

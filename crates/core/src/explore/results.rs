@@ -7,6 +7,8 @@ use std::path::Path;
 use banquet_system::files::if_exists;
 use serde::{Deserialize, Serialize};
 
+use super::upgrade::advice::Advice;
+use super::upgrade::commands::Tooling;
 use crate::event::{Cause, Failure};
 use crate::matrix::WeakPass;
 use crate::state::Format;
@@ -193,6 +195,9 @@ pub struct Upgrade {
     pub skipped: BTreeMap<String, String>,
     /// Whether the old check fails on the new release.
     pub(super) needs_new_check: bool,
+    /// A copy of [`Exploration::advise`] for the JSON. An unfinished exploration lacks it.
+    pub(super) advice: Option<Advice>,
+    pub(super) tooling: Tooling,
 }
 
 /// A deployment that moves one service after another.
@@ -202,6 +207,8 @@ pub struct Order {
     pub services: Vec<String>,
     /// The names of its stages.
     pub experiments: Vec<String>,
+    /// The suites that each stage moves.
+    pub(super) turns: Vec<Vec<String>>,
     pub is_safe: Option<bool>,
     /// The sum over its stages.
     pub outage: Option<f64>,
@@ -315,16 +322,14 @@ impl Exploration {
                     .iter_mut()
                     .flat_map(|warning| [&mut warning.message, &mut warning.help]),
             )
-            .chain(
-                self.upgrade
-                    .iter_mut()
-                    .flat_map(|upgrade| upgrade.skipped.values_mut()),
-            )
-            .chain(
-                self.experiments
-                    .iter_mut()
-                    .filter_map(|it| it.undecided.as_mut()),
-            )
+            .chain(self.upgrade.iter_mut().flat_map(|upgrade| {
+                let tooling = upgrade.tooling.texts_mut();
+                upgrade.skipped.values_mut().chain(tooling)
+            }))
+            .chain(self.experiments.iter_mut().flat_map(|trial| {
+                let symptoms = trial.symptoms.values_mut();
+                trial.undecided.iter_mut().chain(symptoms)
+            }))
             .chain(self.not_covered.unsupported.values_mut())
             .chain(
                 self.error

@@ -420,7 +420,7 @@ fn without_generated_places(mut error: config::Error) -> config::Error {
 }
 
 /// Also returns one of its services.
-fn find_compose_project(cluster: &Cluster) -> Option<(&Instance, Project)> {
+pub(super) fn find_compose_project(cluster: &Cluster) -> Option<(&Instance, Project)> {
     let service = cluster.members.iter().find(|it| it.is_compose_service())?;
     let project =
         Project::deserialize(&service.driver.section.values["projects"][&cluster.platform]).ok()?;

@@ -8,7 +8,7 @@ use banquet_system::Secrets;
 
 use super::annotations::{SHOWN, command};
 use super::summary::{append_lines, clean, item};
-use crate::report::exploration::{table, text};
+use crate::report::exploration::{deployment, table, text};
 
 /// Something that the reader of a pull request must see.
 struct Notice {
@@ -71,6 +71,10 @@ pub fn append(
         )),
         String::new(),
     ];
+    if let Some(advice) = results.advise() {
+        let details = deployment::describe_advice(&advice).join("\n");
+        lines.push(item(&advice.summary, &details, secrets));
+    }
     for notice in list_notices(results, program) {
         let mark = if notice.fails { "❌" } else { "⚠" };
         let title = format!("{mark} {}", notice.title);

@@ -3,7 +3,7 @@
 use std::io;
 
 use banquet_core::explore::{
-    Exploration, Finding, ServiceMap, Severity, Trial, Upgrade, describe_fault,
+    Advice, Exploration, Finding, ServiceMap, Severity, Trial, Upgrade, describe_fault,
 };
 use banquet_core::record;
 use banquet_core::run::EventKind;
@@ -161,15 +161,18 @@ impl Page<'_> {
     }
 
     fn deployment(&self, upgrade: &Upgrade) -> Markup {
+        let rows = deployment::list_rows(self.results, upgrade);
+        let notes = deployment::explain_rows(self.results, upgrade, &rows);
         html! {
+            @if let Some(advice) = self.results.advise() { (draw_advice(&advice)) }
             p { "What changes since " code { (Text(&upgrade.from)) } ":" }
             (bullets(deployment::describe_changes(upgrade)))
-            @if let Some(demand) = deployment::demand_restarts(upgrade) { p { (Text(&demand)) } }
+            @if let Some(demand) = deployment::demand_restarts(upgrade) { p { (with_code(&demand)) } }
             div.wide.faults.deployment {
                 table {
                     thead { tr { @for title in deployment::TITLES { th scope="col" { (title) } } } }
                     tbody {
-                        @for row in deployment::list_rows(self.results, upgrade) {
+                        @for row in &rows {
                             tr {
                                 th scope="row" { (Text(&row.question)) }
                                 td {
@@ -184,7 +187,7 @@ impl Page<'_> {
                     }
                 }
             }
-            p.note { (with_code(deployment::LEGEND)) " Each answer opens its timeline." }
+            p.note { (with_code(&notes.join(" "))) " Each answer opens its timeline." }
         }
     }
 
@@ -253,6 +256,16 @@ impl Page<'_> {
                 }
             }
         }
+    }
+}
+
+fn draw_advice(advice: &Advice) -> Markup {
+    let draw = |commands: &[String]| html! { pre.output { (Text(&commands.join("\n"))) } };
+    html! {
+        p { strong { (with_code(&advice.summary)) } }
+        @if !advice.commands.is_empty() { (draw(&advice.commands)) }
+        @for note in &advice.notes { p { (with_code(note)) } }
+        @if !advice.commands_back.is_empty() { p { (deployment::WAY_BACK) } (draw(&advice.commands_back)) }
     }
 }
 

@@ -1,5 +1,6 @@
 //! `kitchen explore` beside a Compose file.
 
+mod advice;
 mod triggers;
 mod upgrade;
 mod work;

@@ -1,4 +1,4 @@
-//! Answers "how can I deploy this?" from the experiments of an upgrade.
+//! Sums up the experiments of an upgrade.
 
 use super::promises::{ROLLBACK, UPGRADE};
 use crate::event::{Cause, Failure};
@@ -41,6 +41,8 @@ pub(in crate::explore) fn draw_answers(results: &mut Exploration) {
         order.outage = outage.map(|seconds| (seconds * 10.0).round() / 10.0);
     }
     results.upgrade = Some(upgrade);
+    let advice = results.advise();
+    results.upgrade.get_or_insert_default().advice = advice;
 }
 
 /// An upgrade that changes nothing has tested nothing.

@@ -40,7 +40,7 @@ impl Confirmation<'_> {
             shared.results.borrow_mut().accepted.push(suspicion);
             return Ok(());
         }
-        shared.note(format!("Confirming on new machines: {}", suspicion.message));
+        shared.note(format!("Confirming on new machines: {}", stage.name()));
         // Stored first, so that an interruption does not lose it.
         shared
             .results

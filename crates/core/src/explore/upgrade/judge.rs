@@ -116,6 +116,28 @@ fn describe_symptom(stage: &Stage, trace: &Trace) -> String {
     describe_damage(name_broken_rule(stage, trace), writes)
 }
 
+/// The first clause of the failure. The rest of its message quotes the member.
+fn shorten_failure(trace: &Trace) -> &str {
+    let failure = trace.failure();
+    let clause = failure.and_then(|failure| failure.message.split(['\n', ';']).next());
+    clause.unwrap_or_default().trim_end_matches(['.', ':'])
+}
+
+/// The symptom for a row of the table, whose question already names the rule.
+fn describe_breach(stage: &Stage, trace: &Trace) -> String {
+    let runs = trace.repetitions(trace.last_phase());
+    match (trace.last_phase(), runs.filter(|runs| !runs.passed)) {
+        _ if has_damaged_work(trace) => describe_symptom(stage, trace),
+        _ if let Some(problem) = trace.work_problem() => problem.summary.clone(),
+        (Phase::Fault, Some(_)) => "loses a request".into(),
+        (Phase::Recovery, Some(runs)) if runs.failures == runs.runs => {
+            "the check keeps failing".into()
+        }
+        (_, Some(_)) => "some checks fail".into(),
+        (_, None) => shorten_failure(trace).into(),
+    }
+}
+
 pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let doubt = find_doubt(trace);
@@ -145,7 +167,7 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
     let mut symptoms = BTreeMap::new();
     if !has_passed && doubt.is_none() {
         let rule = name_broken_rule(stage, trace).to_owned();
-        symptoms.insert(rule, describe_symptom(stage, trace));
+        symptoms.insert(rule, describe_breach(stage, trace));
     }
     Trial {
         name: stage.name(),
@@ -189,11 +211,7 @@ pub(super) fn describe(
         .repetitions(trace.last_phase())
         .filter(|runs| !runs.passed);
     let event = &stage.event;
-    // The rest of such a message quotes the member.
-    let reason = trace
-        .failure()
-        .and_then(|failure| failure.message.split(['\n', ';']).next());
-    let reason = reason.unwrap_or_default().trim_end_matches(['.', ':']);
+    let reason = shorten_failure(trace);
     let window = time(author.window);
     let message = match (trace.last_phase(), failed) {
         _ if let Some(problem) = trace.work_problem() => {

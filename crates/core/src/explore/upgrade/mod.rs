@@ -3,8 +3,11 @@
 //! The `runner` begins with the plain upgrade, which shows what changes. From that, `order` finds the orders of a
 //! deployment, and `series` lists the other experiments, such as a `restart` of the replicas. Each is a `stage` that
 //! tests one of the `promises`. The `schedule` gives them to the copies. The `judge` reads each run, a `confirmation`
-//! repeats a failure on new machines, and `conclusion` says how to deploy.
+//! repeats a failure on new machines, and `conclusion` sums up. The `advice` says how to deploy, and with which
+//! `commands`.
 
+pub(super) mod advice;
+pub(super) mod commands;
 pub(super) mod conclusion;
 mod confirmation;
 mod judge;

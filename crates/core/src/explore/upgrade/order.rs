@@ -18,6 +18,14 @@ pub(super) struct Unit {
 }
 
 impl Unit {
+    /// Its first member, and then the others.
+    pub fn list_turns(&self) -> Vec<Vec<String>> {
+        let (first, others) = self.members.split_at(1);
+        let mut turns = vec![first.to_vec(), others.to_vec()];
+        turns.retain(|members| !members.is_empty());
+        turns
+    }
+
     pub fn follows(&self, other: &Self) -> bool {
         self.name != other.name
             && other

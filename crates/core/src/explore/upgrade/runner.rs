@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use tokio::sync::Notify;
 
+use super::commands::Tooling;
 use super::confirmation::Confirmation;
 use super::judge::{find_doubt, has_damaged_work, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
@@ -199,6 +200,9 @@ impl<'a> Runner<'a> {
         };
         upgrade.orders = program.orders;
         upgrade.skipped = program.skipped;
+        upgrade.tooling = Tooling::read(self.shared.stack, program.jobs);
+        // That of a resumed exploration is out of date.
+        upgrade.advice = None;
         let (number, parts) = self.shared.options.part.unwrap_or((1, 1));
         let own_series = program.series.into_iter().skip(number - 1).step_by(parts);
         self.schedule.plan_later(own_series);

@@ -46,6 +46,8 @@ pub(super) struct Program {
     pub orders: Vec<Order>,
     /// Why the cluster has no use for a kind of experiment, by its fault.
     pub skipped: BTreeMap<String, String>,
+    /// The suites of the jobs that change.
+    pub jobs: BTreeSet<String>,
 }
 
 pub(super) struct Planner<'a> {
@@ -94,6 +96,7 @@ impl<'a> Planner<'a> {
             series: Vec::new(),
             orders: Vec::new(),
             skipped: BTreeMap::new(),
+            jobs: list_members(self.list_jobs()).into_iter().collect(),
         };
         let upgraded = |stages: Vec<Stage>| Series {
             stages: [self.safe_upgrade()].into_iter().chain(stages).collect(),
@@ -298,6 +301,7 @@ impl<'a> Planner<'a> {
             program.orders.push(Order {
                 services: order.iter().map(|unit| unit.name.clone()).collect(),
                 experiments: stages.iter().map(Stage::name).collect(),
+                turns: order.iter().flat_map(|unit| unit.list_turns()).collect(),
                 ..Order::default()
             });
             program.series.push(Series {
