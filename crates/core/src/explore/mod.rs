@@ -4,12 +4,13 @@
 //! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
 //! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms
 //! and merges their breaches, and `coverage` completes the `results`, for which `symptoms` has the words. With an old
-//! release, `upgrade` takes the place of the explorer.
+//! release, `upgrade` takes the place of the explorer, and adds advice on the `deployment`.
 
 mod baseline;
 mod code;
 mod copies;
 mod coverage;
+mod deployment;
 mod experiments;
 mod explorer;
 mod findings;
@@ -27,6 +28,7 @@ mod symptoms;
 mod topology;
 mod upgrade;
 
+pub use deployment::{Advice, Way};
 pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
 pub use results::{Delay, Exploration, Finding, Order, ServiceMap, Severity, Trial, Upgrade};
 pub use run::explore;
@@ -34,7 +36,6 @@ pub use scenarios::{describe_fault, list_faults, needs_work};
 pub use settings::{Concurrency, Settings};
 pub use shared::{Options, Update};
 pub use stack::Stack;
-pub use upgrade::advice::{Advice, Way};
 
 use crate::state::{Found, Lock, Project};
 

@@ -7,8 +7,7 @@ use std::path::Path;
 use banquet_system::files::if_exists;
 use serde::{Deserialize, Serialize};
 
-use super::upgrade::advice::Advice;
-use super::upgrade::commands::Tooling;
+use super::deployment::{Advice, Tooling};
 use crate::event::{Cause, Failure};
 use crate::matrix::WeakPass;
 use crate::state::Format;

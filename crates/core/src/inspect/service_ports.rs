@@ -1,5 +1,6 @@
 //! Finds the ways from the workstation to the services of a cluster, when no run forwards their host ports.
 
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use banquet_sdk::project_copy::{Publisher, ServicePort};
@@ -9,7 +10,6 @@ use banquet_system::tasks::join_all;
 
 use super::Machine;
 use crate::Session;
-use crate::expression::host_and_port;
 use crate::matrix::{Cluster, Kind};
 use crate::plan::port_variable;
 
@@ -81,13 +81,13 @@ impl Machine<'_> {
                 forwarded: forwarded
                     .map(|host| host.to_string().replace("127.0.0.1:", "localhost:")),
                 is_taken: forwarded.is_some_and(|host| is_served(*host, false)),
-                address: address.map(|address| host_and_port(address, port.port)),
+                address: address.map(|address| SocketAddr::new(address, port.port).to_string()),
             }
         };
         own.into_iter().map(describe).collect()
     }
 
-    async fn find_direct_address(&self) -> Option<&str> {
+    async fn find_direct_address(&self) -> Option<IpAddr> {
         let registry = self.session.registry();
         let driver = registry.builtin_driver(&self.instance.driver.name)?;
         let context = self.context(Kind::Driver);
@@ -96,6 +96,6 @@ impl Machine<'_> {
             .await
             .ok()?
             .ok()??;
-        self.state.address().filter(|_| has_route)
+        self.state.address().filter(|_| has_route)?.parse().ok()
     }
 }

@@ -1,36 +1,12 @@
 //! Chooses the way to deploy. It advises only what an experiment has shown to be safe.
 
-use serde::{Deserialize, Serialize};
-
 use super::commands::Script;
 use super::promises::{
     FORWARD, INTERRUPTED_MIGRATION, MIXED, REDEPLOY, ROLLBACK, SLOW_MIGRATION, UPGRADE,
     WAITING_JOBS,
 };
+use crate::explore::deployment::{Advice, Way};
 use crate::explore::results::{Exploration, Order, Upgrade};
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Advice {
-    /// One line, such as "Deploy in turn. You can go back."
-    pub summary: String,
-    /// `None` means "do not deploy".
-    pub way: Option<Way>,
-    /// Lines for a shell in the directory of the project. Empty if the kitchen knows no command.
-    pub commands: Vec<String>,
-    /// The same for the way back, if that is safe.
-    pub commands_back: Vec<String>,
-    /// Sentences on what the commands leave to the user.
-    pub notes: Vec<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Way {
-    AllAtOnce,
-    InTurn,
-    OwnCommand,
-}
 
 /// The result of all experiments with one fault.
 #[derive(PartialEq, Eq)]

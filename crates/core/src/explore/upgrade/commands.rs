@@ -1,44 +1,20 @@
 //! Writes the shell commands that deploy the user's own project as an experiment has deployed its copy.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use banquet_sdk::releases::{Release, is_change_of_files};
 use banquet_stack::compose::{Project, ProjectRelease};
 use banquet_system::files::locate;
 use banquet_system::text;
-use serde::{Deserialize, Serialize};
 use shell_words::quote;
 
+use crate::explore::deployment::{Target, Tooling};
 use crate::explore::results::{Order, Upgrade};
 use crate::explore::stack::{Stack, find_compose_project};
 
 const LARGEST_FILE: u64 = 8 << 20;
 /// A Compose file without these words builds no image.
 const BUILD_WORDS: [&str; 3] = ["build", "extends", "include"];
-
-/// The facts that the commands need. They are stored, because a report can be made without the project.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(in crate::explore) struct Tooling {
-    pub own_command: Option<String>,
-    /// False if the releases differ only in variables.
-    has_old_files: bool,
-    /// The suites of the jobs that change.
-    jobs: BTreeSet<String>,
-    new: Target,
-    old: Target,
-}
-
-/// The Compose project of one release. It is empty for other drivers.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-struct Target {
-    /// `docker compose` with its variables and options, for a shell.
-    program: String,
-    may_build: bool,
-    /// The service of each suite.
-    services: BTreeMap<String, String>,
-}
 
 impl Tooling {
     pub(super) fn read(stack: &Stack, jobs: BTreeSet<String>) -> Self {
@@ -53,11 +29,6 @@ impl Tooling {
             new: Target::read(stack, &working_tree).unwrap_or_default(),
             old: Target::read(stack.old(), old).unwrap_or_default(),
         }
-    }
-
-    pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        let programs = [&mut self.new.program, &mut self.old.program];
-        self.own_command.iter_mut().chain(programs)
     }
 }
 

@@ -6,8 +6,8 @@
 //! repeats a failure on new machines, and `conclusion` sums up. The `advice` says how to deploy, and with which
 //! `commands`.
 
-pub(super) mod advice;
-pub(super) mod commands;
+mod advice;
+mod commands;
 pub(super) mod conclusion;
 mod confirmation;
 mod judge;

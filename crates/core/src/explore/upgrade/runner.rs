@@ -4,7 +4,6 @@ use std::collections::{BTreeSet, HashSet};
 
 use tokio::sync::Notify;
 
-use super::commands::Tooling;
 use super::confirmation::Confirmation;
 use super::judge::{find_doubt, has_damaged_work, read_changes, summarize};
 use super::old_release::EQUAL_HELP;
@@ -15,6 +14,7 @@ use super::stage::{Author, Hold, Stage};
 use crate::event::{Cause, Failure};
 use crate::explore::baseline;
 use crate::explore::copies::Copies;
+use crate::explore::deployment::Tooling;
 use crate::explore::experiments::script::Phase;
 use crate::explore::findings::contract::rule_out_page;
 use crate::explore::lab::copy::{Condition, Lab, Observation};
