@@ -14,6 +14,7 @@ use super::stage::{Author, Hold, Stage};
 use crate::event::{Cause, Failure};
 use crate::explore::baseline;
 use crate::explore::copies::Copies;
+use crate::explore::deployment::Tooling;
 use crate::explore::experiments::script::Phase;
 use crate::explore::findings::contract::rule_out_page;
 use crate::explore::lab::copy::{Condition, Lab, Observation};
@@ -199,6 +200,9 @@ impl<'a> Runner<'a> {
         };
         upgrade.orders = program.orders;
         upgrade.skipped = program.skipped;
+        upgrade.tooling = Tooling::read(self.shared.stack, program.jobs);
+        // That of a resumed exploration is out of date.
+        upgrade.advice = None;
         let (number, parts) = self.shared.options.part.unwrap_or((1, 1));
         let own_series = program.series.into_iter().skip(number - 1).step_by(parts);
         self.schedule.plan_later(own_series);
