@@ -173,6 +173,12 @@ impl HookCall<'_> {
         if hook.cwd.is_some() {
             process.current_dir(&directory);
         }
+        if work.checkout.is_some() {
+            // They would lead git from the old release to the user's repository.
+            for name in banquet_stack::release::REPOSITORY_VARIABLES {
+                process.env_remove(name);
+            }
+        }
         process::run(process, &Stdin::Empty, &*cx.output)
             .await
             .and_then(|status| {
