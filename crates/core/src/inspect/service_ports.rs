@@ -62,10 +62,9 @@ impl Machine<'_> {
         let release = Release::read_words(&self.state);
         let mut own: Vec<&ServicePort> = all.iter().collect();
         own.retain(|port| {
-            let is_only_exposed = port.host.is_empty() && port.publisher == Publisher::Nobody;
             port.suite == self.instance.suite
                 && !port.is_udp
-                && !is_only_exposed
+                && port.is_mapped
                 && (port.releases.is_empty() || port.releases.contains(&release))
         });
         if own.is_empty() {

@@ -41,6 +41,8 @@ pub async fn prepare(target: &Target<'_>, cx: &Context, members: &mut [Participa
                 == Health::Finished
         {
             member.state.set(member::HAS_FINISHED, true);
+        } else {
+            member.state.remove(member::HAS_FINISHED);
         }
     }
     let suites: Vec<&str> = resolved.outline.members().map(|(_, suite)| suite).collect();

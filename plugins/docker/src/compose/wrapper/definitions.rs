@@ -30,13 +30,23 @@ pub fn check_definitions(
     plain.take(&["--profile"]);
 
     let has_names = !services.is_empty();
-    let wanted = resolve(caller, wanted, &[], has_names)?;
-    let plain = resolve(
+    let mut wanted = resolve(caller, wanted, &[], has_names)?;
+    let mut plain = resolve(
         caller,
         plain,
         &redirection.list_changed_variables(caller),
         true,
     )?;
+    // A script may tag its builds with a version, and the copy has its own tags.
+    for service in wanted
+        .services
+        .values_mut()
+        .chain(plain.services.values_mut())
+    {
+        service
+            .image
+            .take_if(|_| service.build.is_some() && caller.is_upgrade());
+    }
     let is_known = |name: &String| {
         has_names
             || redirection

@@ -3,7 +3,8 @@
 //!
 //! `program` is the kitchen under those names. It asks `translate` what a call means, which reads its
 //! `arguments` and compares them with the `redirection`. A third wrapper keeps the first two in reach behind `sudo`.
-//! A `copy_call` hands a command of Compose to the real one.
+//! `steps` replace a command of a test that stops or starts members, and a `copy_call` hands any
+//! other to the real Compose.
 //! `builds` gives a build a context without `.kitchen`. What a call may change is decided by the [guard](super::guard).
 
 mod arguments;
@@ -13,6 +14,7 @@ mod definitions;
 mod order;
 mod program;
 mod redirection;
+mod steps;
 mod sudo;
 mod translate;
 

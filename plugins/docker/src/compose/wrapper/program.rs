@@ -16,6 +16,7 @@ use banquet_system::{private, process};
 
 use super::builds::Builds;
 use super::redirection::{Caller, Redirection};
+use super::steps::StepPlanner;
 use super::sudo;
 use super::translate::{Translation, Translator};
 use crate::compose::secrets;
@@ -149,7 +150,11 @@ fn redirect(
         redirection,
         caller,
         model: model.as_ref(),
-        stopped: &wrappers.join(format!("stopped-{test}")),
+        steps: StepPlanner {
+            redirection,
+            caller,
+            stopped: &wrappers.join(format!("stopped-{test}")),
+        },
     };
     let scratch = &wrappers.join(format!("call-{}", std::process::id()));
     let translation = if caller.is_standalone {

@@ -1,15 +1,12 @@
 //! Decides what a call of `docker` or `docker-compose` does in a test.
 
-use std::path::Path;
-
 use banquet_stack::compose::Model;
-use serde_json::json;
 
 use super::arguments::Arguments;
 use super::copy_call::CopyCall;
+use super::definitions;
 use super::redirection::{Caller, Redirection};
-use super::{definitions, order};
-use crate::compose::releases::list_needed_members;
+use super::steps::StepPlanner;
 
 /// They touch no container.
 const FILE_COMMANDS: [&str; 9] = [
@@ -19,17 +16,6 @@ const CONTAINER_COMMANDS: [&str; 17] = [
     "attach", "cp", "diff", "exec", "inspect", "kill", "logs", "pause", "port", "restart", "rm",
     "start", "stats", "stop", "top", "unpause", "wait",
 ];
-/// The steps for the commands that would otherwise look like interference from outside.
-const STEPS: [(&str, &str); 7] = [
-    ("kill", "kill"),
-    ("pause", "pause"),
-    ("restart", "reboot"),
-    ("start", "start"),
-    ("stop", "stop"),
-    ("unpause", "resume"),
-    ("up", "start"),
-];
-const RENEWS_VOLUMES: [&str; 2] = ["-V", "--renew-anon-volumes"];
 const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
 const NO_REMOVAL: &str = "a test cannot remove a member. For a new container, use `docker compose up -d --force-recreate SERVICE`.";
 const NO_SCALING: &str =
@@ -55,8 +41,7 @@ pub struct Translator<'a> {
     pub caller: &'a Caller,
     /// None while the cluster does not exist.
     pub model: Option<&'a Model>,
-    /// The file that lists the members which this test's commands have stopped.
-    pub stopped: &'a Path,
+    pub steps: StepPlanner<'a>,
 }
 
 impl Translator<'_> {
@@ -118,6 +103,11 @@ impl Translator<'_> {
         {
             arguments.operands = vec![service.clone()];
         }
+
+        // The file has that number of replicas already.
+        arguments.options.retain(|(name, value)| {
+            name != "--scale" || !value.as_ref().is_some_and(|scale| self.has_scale(scale))
+        });
         let defined = match command.as_str() {
             "run" => arguments.operands.get(..1),
             "up" => Some(&arguments.operands[..]),
@@ -132,16 +122,21 @@ impl Translator<'_> {
         let (members, on_demand) = self.name_members(command, &mut arguments);
         let mut steps = Vec::new();
         if !is_upgrade {
-            if (on_demand.is_empty() || !members.is_empty())
+            if let ([other, ..], false, Some(_)) = (
+                &on_demand[..],
+                members.is_empty(),
+                self.steps.find_action(command, &arguments),
+            ) {
+                return Translation::Refuse(format!(
+                    "{other} is not a member of the cluster. If it is a service, name it in a call of its own."
+                ));
+            } else if (on_demand.is_empty() || !members.is_empty())
                 && let Some(translation) = self.intercept(command, &arguments)
             {
                 return translation;
             }
             if ["run", "up"].contains(&command.as_str()) && on_demand.is_empty() {
-                let stopped = self.list_stopped_dependencies(&members, &arguments);
-                if !stopped.is_empty() {
-                    steps = order::plan_start(&redirection.outline, &stopped, &[]);
-                }
+                steps = self.steps.plan_dependencies(&members, &arguments);
                 arguments.options.push(("--no-deps".into(), None));
             }
         }
@@ -158,25 +153,34 @@ impl Translator<'_> {
         Translation::OnCopy(steps, Some(call))
     }
 
-    /// In the copy, each replica is a service. Returns the members that are named, and the names that the copy lacks.
-    fn name_members(&self, command: &str, arguments: &mut Arguments) -> (Vec<String>, Vec<String>) {
-        let is_defined = |name: &String| {
-            self.model
-                .is_some_and(|model| model.services.contains_key(name))
-        };
-        let list_members = |name: &str| {
-            let members = self.redirection.outline.members();
-            let own = members.filter(|(service, _)| service.name == name);
-            let members: Vec<String> = own
-                .map(|(_, member)| member.into())
-                .filter(is_defined)
-                .collect();
-            if members.is_empty() {
-                vec![name.into()]
-            } else {
-                members
+    fn is_defined(&self, name: &str) -> bool {
+        self.model
+            .is_some_and(|model| model.services.contains_key(name))
+    }
+
+    /// In the copy, each replica is a service. Any other name stays as it is.
+    fn list_members(&self, name: &str) -> Vec<String> {
+        let mut members: Vec<String> = Vec::new();
+        for (service, member) in self.redirection.outline.members() {
+            if service.name == name && self.is_defined(member) {
+                members.push(member.into());
             }
-        };
+        }
+        if members.is_empty() {
+            members.push(name.into());
+        }
+        members
+    }
+
+    /// `scale` is `SERVICE=NUMBER`.
+    fn has_scale(&self, scale: &str) -> bool {
+        scale
+            .split_once('=')
+            .is_some_and(|(name, number)| number.parse() == Ok(self.list_members(name).len()))
+    }
+
+    /// Replaces the services in `arguments` by their members. Returns those, and the names that the copy lacks.
+    fn name_members(&self, command: &str, arguments: &mut Arguments) -> (Vec<String>, Vec<String>) {
         let index = arguments
             .take(&["--index"])
             .pop()
@@ -185,7 +189,7 @@ impl Translator<'_> {
         if index.is_some() || ["attach", "cp", "exec", "port", "run"].contains(&command) {
             let number = index.unwrap_or(1).max(1);
             replace_names(command, &mut arguments.operands, |name| {
-                let member = list_members(name).into_iter().nth(number - 1);
+                let member = self.list_members(name).into_iter().nth(number - 1);
                 let member = member.unwrap_or_else(|| format!("{name}-{number}"));
                 named.push(member.clone());
                 member
@@ -195,11 +199,11 @@ impl Translator<'_> {
                 arguments
                     .operands
                     .iter()
-                    .flat_map(|name| list_members(name)),
+                    .flat_map(|name| self.list_members(name)),
             );
             arguments.operands.clone_from(&named);
         }
-        named.into_iter().partition(is_defined)
+        named.into_iter().partition(|name| self.is_defined(name))
     }
 
     fn container_command(&self, command: &str, mut arguments: Arguments) -> Translation {
@@ -222,9 +226,9 @@ impl Translator<'_> {
         } else if self.caller.is_upgrade() {
             return Translation::Call(arguments.into_words());
         }
-        match self.find_action(command, &arguments) {
+        match self.steps.find_action(command, &arguments) {
             Some(action) if members.len() == arguments.operands.len() => {
-                self.plan_steps(action, &arguments, &members, false)
+                Translation::OnCopy(self.steps.plan(action, &arguments, &members, false), None)
             }
             _ if command == "rm" => Translation::Refuse(NO_REMOVAL.into()),
             _ => Translation::Call(arguments.into_words()),
@@ -255,97 +259,16 @@ impl Translator<'_> {
             ("down" | "rm", _) => Some(Translation::Refuse(NO_REMOVAL.into())),
             ("up", [_, ..]) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
             _ => {
-                let action = self.find_action(command, arguments)?;
-                Some(self.plan_steps(action, arguments, &arguments.operands, true))
+                let action = self.steps.find_action(command, arguments)?;
+                let steps = self
+                    .steps
+                    .plan(action, arguments, &arguments.operands, true);
+                if steps.is_empty() && action == "resume" {
+                    return Some(Translation::Refuse("the service is not paused".into()));
+                }
+                Some(Translation::OnCopy(steps, None))
             }
         }
-    }
-
-    /// The step that does the same as `command`, if the running kitchen takes steps from this caller.
-    fn find_action(&self, command: &str, arguments: &Arguments) -> Option<&'static str> {
-        let is_other_signal = |(name, value): &(String, Option<String>)| {
-            ["-s", "--signal"].contains(&name.as_str())
-                && !matches!(value.as_deref(), Some("9" | "KILL" | "SIGKILL"))
-        };
-        if !self.caller.variables.contains_key("KITCHEN_STEP_SOCKET")
-            || arguments.options.iter().any(is_other_signal)
-        {
-            return None;
-        }
-        let step = STEPS.iter().find(|it| it.0 == command)?.1;
-        let recreates = arguments.has(&["--force-recreate"]) || arguments.has(&RENEWS_VOLUMES);
-        Some(if recreates { "recreate" } else { step })
-    }
-
-    fn plan_steps(
-        &self,
-        action: &str,
-        arguments: &Arguments,
-        named: &[String],
-        follows_dependencies: bool,
-    ) -> Translation {
-        let outline = &self.redirection.outline;
-        if let Some(unknown) = named.iter().find(|name| outline.service_of(name).is_none()) {
-            return Translation::Refuse(format!(
-                "{unknown} is not a member of the cluster. If it is a service, name it in a call of its own."
-            ));
-        }
-        if ["stop", "kill"].contains(&action) {
-            self.remember_stopped(named);
-        }
-        let running = || self.redirection.list_running(self.caller);
-        let steps = match action {
-            "resume" => order::plan_resume(outline, named, &running()),
-            _ if !follows_dependencies => vec![format!("{action} {}", named.join(", "))],
-            "start" => {
-                let stopped = self.list_stopped_dependencies(named, arguments);
-                order::plan_start(outline, &[named, &stopped].concat(), &running())
-            }
-            "reboot" => order::plan_restart(outline, named, !arguments.has(&["--no-deps"])),
-            _ => order::plan_other(outline, named, action),
-        };
-        if steps.is_empty() && action == "resume" {
-            return Translation::Refuse("the service is not paused".into());
-        }
-        let steps = steps.into_iter().map(|step| add_keys(step, arguments));
-        Translation::OnCopy(steps.collect(), None)
-    }
-
-    /// No names stand for all members.
-    fn remember_stopped(&self, named: &[String]) {
-        let members = self.redirection.outline.members().map(|(_, member)| member);
-        let mut text = std::fs::read_to_string(self.stopped).unwrap_or_default();
-        for member in
-            members.filter(|member| named.is_empty() || named.iter().any(|name| name == member))
-        {
-            text += &format!("{member}\n");
-        }
-        // Without the file, a later command only starts fewer dependencies.
-        let _ = std::fs::write(self.stopped, text);
-    }
-
-    /// The dependencies that Compose would start. One that a step has taken down stays off, because that is its purpose.
-    fn list_stopped_dependencies(&self, members: &[String], arguments: &Arguments) -> Vec<String> {
-        let outline = &self.redirection.outline;
-        let stopped = std::fs::read_to_string(self.stopped).unwrap_or_default();
-        if stopped.is_empty() || arguments.has(&["--no-deps"]) {
-            return Vec::new();
-        }
-        let running = self.redirection.list_running(self.caller);
-        let services = members
-            .iter()
-            .filter_map(|member| outline.service_of(member));
-        let mut needed: Vec<String> = services
-            .flat_map(|service| list_needed_members(outline, service))
-            .collect();
-        needed.retain(|member| {
-            stopped.lines().any(|line| line == member)
-                && !running.contains(member)
-                && !members.contains(member)
-        });
-        needed.sort();
-        needed.dedup();
-        needed
     }
 }
 
@@ -363,27 +286,6 @@ fn refuse(command: &str, arguments: &Arguments) -> Option<&'static str> {
         }
         _ => None,
     }
-}
-
-/// Gives a step that shuts members down the keys for the options of its command.
-fn add_keys(step: String, arguments: &Arguments) -> String {
-    if !["stop ", "reboot ", "recreate "]
-        .iter()
-        .any(|action| step.starts_with(action))
-    {
-        return step;
-    }
-    let mut keys = json!({"step": step});
-    if step.starts_with("recreate ") && !arguments.has(&RENEWS_VOLUMES) {
-        keys["anonymous_volumes"] = "keep".into();
-    }
-    for (name, value) in &arguments.options {
-        let seconds = value.as_ref().and_then(|text| text.parse::<u32>().ok());
-        if let ("-t" | "--time" | "--timeout", Some(seconds)) = (name.as_str(), seconds) {
-            keys["stop_timeout"] = format!("{seconds}s").into();
-        }
-    }
-    keys.to_string()
 }
 
 fn names_other_engine(global: &Arguments) -> bool {
@@ -411,6 +313,7 @@ fn replace_names(command: &str, operands: &mut [String], mut replace: impl FnMut
 #[cfg(test)]
 mod tests {
     use banquet_stack::compose::Outline;
+    use serde_json::json;
 
     use super::*;
 
@@ -429,20 +332,27 @@ mod tests {
             .map_or(("KITCHEN_STEP_SOCKET", line), |rest| {
                 (banquet_sdk::releases::COMMAND_VARIABLE, rest)
             });
+        let redirection = &Redirection {
+            files: vec![root.path().join("compose.yaml")],
+            outline: Outline::from_model(&original).unwrap(),
+            copy_name: "copy".into(),
+            ..Redirection::default()
+        };
+        let caller = &Caller {
+            directory: root.path().into(),
+            variables: [(variable.into(), "s".into())].into(),
+            ..Caller::default()
+        };
+        let stopped = &root.path().join("stopped");
         let translator = Translator {
-            redirection: &Redirection {
-                files: vec![root.path().join("compose.yaml")],
-                outline: Outline::from_model(&original).unwrap(),
-                copy_name: "copy".into(),
-                ..Redirection::default()
-            },
-            caller: &Caller {
-                directory: root.path().into(),
-                variables: [(variable.into(), "s".into())].into(),
-                ..Caller::default()
-            },
+            redirection,
+            caller,
             model: has_copy.then_some(&copy),
-            stopped: &root.path().join("stopped"),
+            steps: StepPlanner {
+                redirection,
+                caller,
+                stopped,
+            },
         };
         match translator.docker(&shell_words::split(line).unwrap()) {
             Translation::Call(words) => words.join(" "),
@@ -485,6 +395,7 @@ mod tests {
             ("exec other ls pg", "Unchanged"),
             ("run pg", "Unchanged"),
             ("upgrade: compose down -v", "compose down -v"),
+            ("upgrade: compose up -d --scale web=2", "compose up -d"),
             (
                 "upgrade: compose up -dV web",
                 "compose up -d -V web-1 web-2",
