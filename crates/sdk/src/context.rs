@@ -82,6 +82,9 @@ impl Platform {
 pub trait Mask: Send + Sync {
     /// `text` with every secret replaced.
     fn mask<'a>(&self, text: &'a str) -> Cow<'a, str>;
+
+    /// Masks from now on the values in `tree` whose keys name a secret.
+    fn learn_from(&self, _tree: &serde_json::Value) {}
 }
 
 /// Knows of no secret.

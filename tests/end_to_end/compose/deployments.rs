@@ -218,3 +218,62 @@ services:
             .exits(code);
     }
 }
+
+#[needs("compose")]
+#[test]
+fn variables_and_edits_of_the_command_reach_the_services() {
+    let files = [
+        ("compose.yaml", "
+services:
+  app: {image: 'shop:${TAG:-@}', init: true, pull_policy: never, environment: {MODE: $MODE, API_TOKEN: '${API_TOKEN:-}'}}
+  web: {image: 'shop:${TAG:-@}', init: true, build: {context: ., args: {SHA: '${SHA:-}'}}, hostname: '${NAME:-web}'}"),
+        ("Dockerfile", "FROM banquet/busybox:1\nARG SHA\nENV V=@$SHA\nCMD [\"sleep\", \"3600\"]"),
+        (".env", "MODE=old\n"),
+    ];
+    let script = "echo MODE=new >> .env
+export TAG=abc SHA=f00 API_TOKEN=$(echo Zq81xxT0k | rev)
+$COMPOSE build
+$COMPOSE up -d
+NAME=other $COMPOSE up -d 2>&1 | grep 'build arguments of web'";
+    let steps = "UPGRADE
+        {step: exec all, command: test $V = 2f00}
+        {step: exec app, command: test $MODE = new && echo token is $API_TOKEN}";
+    let project = with_deployment(&files, script, steps);
+    project
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("token is ******");
+    project.kitchen("gc --yes --all").succeeds();
+}
+
+#[needs("compose")]
+#[test]
+fn docker_itself_reaches_the_volumes_of_the_copy() {
+    let steps = "{step: exec db, command: touch /named/row}\nUPGRADE\n{step: exec db, command: test ! -e /named/row}";
+    for deed in [
+        "docker volume rm -f $VOLUME",
+        "docker system prune -f --volumes && { docker volume prune -af || true; }",
+        "docker run --rm -v $VOLUME:/data banquet/busybox:1 rm /data/row",
+    ] {
+        let script = format!(
+            "VOLUME=$(sed -n 's/^name: //p' compose.yaml)_data\n$COMPOSE down\n{deed}\n$COMPOSE up -d"
+        );
+        let project = with_deployment(&[DATABASE], &script, steps);
+        project.kitchen("test --gate").succeeds();
+        assert_nothing_is_left(&project);
+    }
+}
+
+#[needs("compose")]
+#[test]
+fn worker_that_ends_well_must_not_stay_off() {
+    let services = "
+services:
+  web: {<<: *idle, init: true, environment: {V: '@'}}
+  worker: {<<: *base, command: sh -c 'trap \"exit 0\" TERM; sleep 3600 & wait'}";
+    let script = "$COMPOSE stop worker\n$COMPOSE up -d web";
+    with_deployment(&[("compose.yaml", services)], script, "UPGRADE\nwait web")
+        .kitchen("test --destroy=always")
+        .exits(11)
+        .prints("the command has left worker off");
+}

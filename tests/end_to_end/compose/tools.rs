@@ -130,3 +130,18 @@ fn optional_dependency_may_fail_only_at_its_start() {
             .exits(code);
     }
 }
+
+#[needs("compose")]
+#[test]
+fn secret_of_a_service_that_is_no_member_is_masked() {
+    let services = "
+services:
+  web: {<<: *idle, init: true}
+  tool: {<<: *base, command: sh -c 'echo it is $$(cat /run/secrets/key)', secrets: [key], profiles: [tools]}
+secrets: {key: {file: ./key}}";
+    with_script("", services, "$COMPOSE run --rm -T tool", "")
+        .file("key", "Zq81xxT0kB7")
+        .kitchen("test")
+        .succeeds()
+        .prints("it is ******");
+}

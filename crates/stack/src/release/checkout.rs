@@ -2,7 +2,8 @@
 //!
 //! The user's repository writes the files, with another index. So its filters, attributes and credentials apply, and a
 //! partial clone fetches in one batch. `git clone` cannot do that for a shallow or partial clone, and `git worktree`
-//! would let a script change the user's refs. The objects are hard links, so `.git` also works inside an image.
+//! would let a script change the user's refs. The objects are copies, so `.git` also works inside an image. With hard
+//! links, a script's `chown -R` would reach the user's.
 
 use std::fs;
 use std::io;
@@ -38,7 +39,7 @@ pub(super) fn check_out(
             check_out(&found.repository, &link.commit, &inner, &found.working_top)?;
         }
     }
-    link_objects(&source, &own.git_directory)?;
+    copy_objects(&source, &own.git_directory)?;
     Ok(metadata.write(&own.git_directory)?)
 }
 
@@ -83,7 +84,7 @@ fn write_files(source: &Repository, commit: &str, own: &Repository, is_sparse: b
     Repository::run(command).map(drop)
 }
 
-fn link_objects(source: &Repository, git_directory: &Path) -> Result<()> {
+fn copy_objects(source: &Repository, git_directory: &Path) -> Result<()> {
     let common = source.find_common_directory()?;
     let counts = source.ask(&["count-objects", "--verbose"])?;
     let alternates = counts
@@ -91,17 +92,13 @@ fn link_objects(source: &Repository, git_directory: &Path) -> Result<()> {
         .filter_map(|line| line.strip_prefix("alternate: "))
         .map(PathBuf::from);
     for store in alternates.chain([common.join("objects")]) {
-        link_files(&store, &git_directory.join("objects"))?;
+        copy_files(&store, &git_directory.join("objects"))?;
     }
-    let large_files = "lfs/objects";
-    Ok(link_files(
-        &common.join(large_files),
-        &git_directory.join(large_files),
-    )?)
+    Ok(())
 }
 
 /// git never changes an object's file. It may remove one meanwhile, when it packs them.
-fn link_files(store: &Path, to: &Path) -> io::Result<()> {
+fn copy_files(store: &Path, to: &Path) -> io::Result<()> {
     // These describe one store, or are not complete.
     let entries = walk(store, |entry| {
         let name = entry.file_name().to_string_lossy();
@@ -114,7 +111,7 @@ fn link_files(store: &Path, to: &Path) -> io::Result<()> {
         let target = to.join(from.strip_prefix(store).unwrap_or(from));
         if entry.file_type().is_dir() {
             fs::create_dir_all(target)?;
-        } else if fs::hard_link(from, &target).is_err() && !target.exists() {
+        } else if !target.exists() {
             if_exists(fs::copy(from, target))?;
         }
     }

@@ -29,8 +29,8 @@ pub fn find_release(words: &[String], root: &Path) -> Result<Release> {
     match &places[..] {
         [] => {}
         [place] => {
-            sharing::begin(root);
             find_place(place, &mut release)?;
+            sharing::begin(&release, root);
         }
         [first, second, ..] => {
             let message =

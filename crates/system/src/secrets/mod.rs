@@ -170,6 +170,12 @@ impl Secrets {
 }
 
 impl Mask for Secrets {
+    fn learn_from(&self, tree: &Value) {
+        let mut gather = Gather::default();
+        gather.tree(tree);
+        self.learn(gather);
+    }
+
     fn mask<'a>(&self, text: &'a str) -> Cow<'a, str> {
         Self::mask(self, text)
     }

@@ -181,16 +181,16 @@ impl Stack<'_> {
         self.use_published_images(&mut model, resolved, members)
             .await?;
         let tagging = if model.kitchen.has_one_checkout {
-            Tagging::ByName
+            Tagging::Name
         } else if self
             .cx
             .config::<Settings>()?
             .list_releases(self.cx)
             .is_empty()
         {
-            Tagging::ByRecipe
+            Tagging::Recipe
         } else {
-            Tagging::ByClusterAndRecipe
+            Tagging::ClusterAndRecipe
         };
         let isolation = Isolation {
             model: &model,

@@ -37,11 +37,11 @@ pub fn resource_name(identity: &Identity, name: &str) -> String {
 #[derive(Clone, Copy)]
 pub enum Tagging {
     /// The clusters of a project share the image.
-    ByRecipe,
+    Recipe,
     /// The containerd store forgets an image whose tag another cluster moves, and an upgrade must inspect it.
-    ByClusterAndRecipe,
+    ClusterAndRecipe,
     /// A build of any release moves the tag, as on a server.
-    ByName,
+    Name,
 }
 
 pub struct Isolation<'a> {
@@ -263,9 +263,9 @@ impl Isolation<'_> {
         let service = &self.model.services[builder];
         let cluster = project_name(self.identity);
         let facts = match self.tagging {
-            Tagging::ByRecipe => json!([service.build, service.platform]),
-            Tagging::ByClusterAndRecipe => json!([cluster, service.build, service.platform]),
-            Tagging::ByName => json!([cluster, service.image]),
+            Tagging::Recipe => json!([service.build, service.platform]),
+            Tagging::ClusterAndRecipe => json!([cluster, service.build, service.platform]),
+            Tagging::Name => json!([cluster, service.image]),
         };
         blake3::hash(facts.to_string().as_bytes()).to_hex()[..16].to_owned()
     }
@@ -321,7 +321,7 @@ mod tests {
             model: &model,
             outline: &outline,
             identity: &identity(project),
-            tagging: Tagging::ByRecipe,
+            tagging: Tagging::Recipe,
         };
         isolation.apply().to_json()
     }

@@ -1,14 +1,19 @@
-//! Defines the services that are not members, because of their profile or for lack of replicas, when a command names one.
+//! Defines what a call of Compose needs and the copy lacks: services that are not members, because of their profile or for
+//! lack of replicas, and the values that a command for an upgrade gives to members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::Result;
-use banquet_stack::compose::Model;
+use banquet_stack::compose::{Model, ProjectRelease};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::isolation::container_name;
+use super::releases::amendments::amend;
 use super::resolved::Resolved;
-use super::settings::Settings;
+use super::secrets::list_candidates;
+use super::stored_file::{read_model, require_file, upgrade_path};
+
 use super::stack::Stack;
 
 /// The path at which the guard answers a wrapper's [`Demand`] with a model.
@@ -18,22 +23,64 @@ pub const PATH: &str = "/kitchen/services";
 pub struct Demand {
     pub services: Vec<String>,
     pub release: Vec<String>,
+    /// Those that a command for an upgrade has set. None for other commands.
+    pub variables: Option<BTreeMap<String, String>>,
+}
+
+/// Returns the model of the copy for this call.
+pub async fn define(stack: &Stack<'_>, demand: &Demand) -> Result<Model> {
+    let cx = stack.cx;
+    let active = stack.cluster.resolved(cx, &demand.release).await?;
+    let mut origin = active.origin.clone();
+    let mut model = require_file(cx)?;
+    if let Some(variables) = &demand.variables {
+        origin.project.environment.extend(variables.clone());
+        let program = stack.cluster.program().await?;
+        let (printed, _) = program
+            .resolve(&origin.project, &origin.release.root)
+            .await?;
+        let now = Model::from_json(printed)?;
+        cx.secrets.learn_from(&list_candidates(cx, &origin, &now)?);
+        let before = Model::from_json(json!({"services": active.printed}))?;
+        model = read_model(&upgrade_path(cx))?.unwrap_or(model);
+        amend(&mut model, &active.outline, &before, &now)?;
+    }
+    if !demand.services.is_empty() {
+        let mut added = define_others(stack, &active, origin, &demand.services).await?;
+        // In a test, steps start the members.
+        for service in added
+            .services
+            .values_mut()
+            .filter(|_| demand.variables.is_none())
+        {
+            service
+                .depends_on
+                .retain(|name, _| !model.services.contains_key(name));
+        }
+        model.add_missing(&added);
+    }
+    Ok(model)
 }
 
 /// Copies the mounts and builds the images of these services, and of the others of their kind that they depend on.
 /// Returns a model that has only them. It lacks a name that the project does not have.
-pub async fn define(stack: &Stack<'_>, demand: &Demand) -> Result<Model> {
+async fn define_others(
+    stack: &Stack<'_>,
+    active: &Resolved,
+    mut origin: ProjectRelease,
+    services: &[String],
+) -> Result<Model> {
     let cx = stack.cx;
-    let active = stack.cluster.resolved(cx, &demand.release).await?;
-    let mut origin = cx.config::<Settings>()?.find_release(cx, &demand.release)?;
     origin.project.profiles = vec!["*".into()];
     let mut resolved = Resolved::read(stack.cluster.program().await?, cx, origin).await?;
+    cx.secrets
+        .learn_from(&list_candidates(cx, &resolved.origin, &resolved.model)?);
     let outline = &mut resolved.outline;
     let mut needed = BTreeSet::new();
     for service in outline
         .services
         .iter()
-        .filter(|service| demand.services.contains(&service.name))
+        .filter(|service| services.contains(&service.name))
     {
         let all = outline
             .list_dependencies(service)

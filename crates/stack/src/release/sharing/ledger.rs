@@ -27,7 +27,7 @@ struct Entries {
 #[derive(Serialize, Deserialize)]
 struct Entry {
     version: Option<Version>,
-    /// False if it has replaced the file of a command.
+    /// False if it has replaced the file of a command, or has been changed since.
     is_created: bool,
 }
 
@@ -89,7 +89,7 @@ impl Ledger {
         self.store()
     }
 
-    /// Removes the files that it has created, unless the project has a machine.
+    /// Removes the files that it has created and nobody has changed, unless the project has a machine.
     pub fn close(mut self) {
         let is_needed = has_machines(&self.kitchen);
         // Another command may be running, and have stored more.
@@ -98,7 +98,9 @@ impl Ledger {
         }
         self.entries.files.retain(|path, entry| {
             let version = Version::read(path);
-            if self.written.contains(path) {
+            if self.written.contains(path) && entry.version != version {
+                // The change may be the user's.
+                entry.is_created = false;
                 entry.version = version;
             }
             let is_copy = version.is_some() && entry.version == version && has_no_link_above(path);

@@ -6,7 +6,7 @@
 mod ledger;
 mod tree;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -43,6 +43,8 @@ pub struct Occasion {
 struct Project {
     start: SystemTime,
     ledger: Ledger,
+    /// The paths below each top that were there before any command.
+    existing: BTreeMap<PathBuf, HashSet<PathBuf>>,
     /// By the top of the release.
     pairs: BTreeMap<PathBuf, Pair>,
 }
@@ -60,11 +62,12 @@ fn lock_projects() -> MutexGuard<'static, BTreeMap<PathBuf, Project>> {
 }
 
 /// From the first call on, the new files of the project in `root` count as those of commands.
-pub(super) fn begin(root: &Path) {
+pub(super) fn begin(release: &Release, root: &Path) {
     let mut projects = lock_projects();
-    projects
+    let project = projects
         .entry(root.into())
         .or_insert_with(|| Project::new(root));
+    project.list_existing(release, root);
 }
 
 pub(super) fn finish() {
@@ -96,6 +99,7 @@ pub fn share_files(
         .entry(root.into())
         .or_insert_with(|| Project::new(root));
     project.start = project.start.min(occasion.run_start);
+    project.list_existing(release, root);
     let mut tops: Vec<PathBuf> = project.pairs.keys().cloned().collect();
     tops.extend([mapping.release_top.clone(), mapping.working_top.clone()]);
     let pair = project.pairs.entry(mapping.release_top.clone());
@@ -110,7 +114,7 @@ pub fn share_files(
     let is_first = pair.occasions.insert(occasion.name.clone());
     let budget = if is_first { FULL_SEARCH } else { SHORT_SEARCH };
     pair.search(project.start, &tops, budget);
-    pair.exchange(project.start, &mut project.ledger)
+    pair.exchange(project.start, &project.existing, &mut project.ledger)
 }
 
 impl Project {
@@ -118,7 +122,19 @@ impl Project {
         Self {
             start: SystemTime::now(),
             ledger: Ledger::open(root),
+            existing: BTreeMap::new(),
             pairs: BTreeMap::new(),
+        }
+    }
+
+    /// Times cannot tell a new file from one that an editor or `sed -i` has saved.
+    fn list_existing(&mut self, release: &Release, root: &Path) {
+        let mapping = Mapping::new(release, root);
+        let directory = release.export.is_none().then_some(mapping.release_top);
+        for top in directory.into_iter().chain([mapping.working_top]) {
+            self.existing
+                .entry(top)
+                .or_insert_with_key(|top| tree::list_paths(top, FULL_SEARCH));
         }
     }
 }
@@ -135,7 +151,12 @@ impl Pair {
         }
     }
 
-    fn exchange(&mut self, start: SystemTime, ledger: &mut Ledger) -> io::Result<Vec<PathBuf>> {
+    fn exchange(
+        &mut self,
+        start: SystemTime,
+        existing: &BTreeMap<PathBuf, HashSet<PathBuf>>,
+        ledger: &mut Ledger,
+    ) -> io::Result<Vec<PathBuf>> {
         let mut spared = Vec::new();
         for (name, before) in &mut self.known {
             let paths = self.trees.each_ref().map(|tree| tree.top.join(name));
@@ -150,7 +171,10 @@ impl Pair {
                 let target = Target {
                     path: &paths[to],
                     is_in_checkout: self.trees[to].is_checkout,
-                    is_from_this_run: now[to].is_some_and(|version| version.time >= start),
+                    is_from_this_run: now[to].is_some_and(|version| version.time >= start)
+                        && existing
+                            .get(&self.trees[to].top)
+                            .is_some_and(|old| !old.contains(&paths[to])),
                 };
                 match target.update(&paths[from], ledger)? {
                     Update::Done => {

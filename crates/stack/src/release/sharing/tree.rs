@@ -125,6 +125,25 @@ impl Tree {
     }
 }
 
+/// The nearest `budget` paths below `top`, outside of generated directories.
+pub(super) fn list_paths(top: &Path, budget: usize) -> HashSet<PathBuf> {
+    let mut paths = HashSet::new();
+    let mut pending = VecDeque::from([top.to_owned()]);
+    while paths.len() < budget
+        && let Some(directory) = pending.pop_front()
+    {
+        for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+            if entry.file_type().is_ok_and(|kind| kind.is_dir())
+                && !is_generated(&entry.file_name().to_string_lossy())
+            {
+                pending.push_back(entry.path());
+            }
+            paths.insert(entry.path());
+        }
+    }
+    paths
+}
+
 /// The content of `path`, unless it is code, large, or the file of another user such as a service.
 pub(super) fn read_saved_file(path: &Path) -> Option<Vec<u8>> {
     let found = path.symlink_metadata().ok()?;

@@ -65,7 +65,8 @@ fn with_old_directory(files: &[(&str, &str)]) -> Project {
 fn saved_files_go_both_ways_and_their_copies_are_removed() {
     let project = with_old_directory(&[]);
     let run = Run::begin(&project, "../old");
-    run.old.write(&[("tmp/auth/token", "1"), ("lock", "")]);
+    run.old
+        .write(&[("tmp/auth/token", "1"), ("lock", ""), ("kept/id", "1")]);
     project.write(&[("cookies", "1")]);
     assert!(run.share().is_empty());
     assert_eq!(run.read_new("tmp/auth/token").unwrap(), "1");
@@ -79,7 +80,8 @@ fn saved_files_go_both_ways_and_their_copies_are_removed() {
     assert_eq!(run.read_new("cookies").unwrap(), "2");
     assert_eq!(run.read_new("lock"), None);
     drop(run);
-    assert!(!project.root.join("tmp").exists() && project.root.join("cookies").exists());
+    assert!(project.root.join("tmp/auth/token").exists() && project.root.join("cookies").exists());
+    assert!(!project.root.join("kept").exists());
     assert!(!project.root.join("../old/cookies").exists());
 
     // A reproducer runs only the old script.
@@ -101,6 +103,13 @@ fn files_of_the_user_are_neither_replaced_nor_removed() {
     fs::remove_file(run.old.root.join(".env")).unwrap();
     run.share();
     assert_eq!(run.read_new(".env").unwrap(), "mine");
+
+    fs::remove_file(project.root.join(".env")).unwrap();
+    project.write(&[(".env", "saved again")]);
+    let_time_pass();
+    run.old.write(&[(".env", "generated")]);
+    assert_eq!(run.share(), [Path::new(".env")]);
+    assert_eq!(run.read_new(".env").unwrap(), "saved again");
 }
 
 #[test]

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::cluster::GuardedCluster;
 use super::route::{Kind, Route};
+use crate::compose::explain::PROJECT_LABEL;
 use crate::compose::isolation::project_name;
 use crate::containers::labels;
 use crate::engine::client::Engine;
@@ -67,7 +68,12 @@ impl<'a> Rules<'a> {
         match route {
             Route::Other | Route::Describe | Route::PruneBuildCache => {}
             Route::Prune => {
-                *uri = add_label_filter(uri, &format!("{}={}", labels::TEST, self.copy_name))?;
+                // A wrapper has limited the prune of an upgrade to the copy.
+                let [of_copy, of_test] =
+                    [PROJECT_LABEL, labels::TEST].map(|key| format!("{key}={}", self.copy_name));
+                let has_copy = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
+                    .any(|(_, value)| value.contains(&of_copy));
+                *uri = add_label_filter(uri, if has_copy { &of_copy } else { &of_test })?;
             }
             Route::Create(Kind::Container)
                 if self.cluster.project.would_adopt(field(body, "Labels")) =>

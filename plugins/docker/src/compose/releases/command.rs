@@ -125,6 +125,7 @@ pub async fn follow(
         return Ok(());
     }
     let mut subjects = Vec::new();
+    let mut workers = Vec::new();
     for member in members.iter_mut() {
         let Some(service) = target
             .resolved
@@ -143,6 +144,13 @@ pub async fn follow(
             member.changes.clear();
         }
         if member.is_touched {
+            // Without a port or a health check, only its past shows that it is a server.
+            if !member.image.is_empty()
+                && service.lifetime == Lifetime::Unknown
+                && !subject.allow_exit
+            {
+                workers.push(subject.suite.clone());
+            }
             subjects.push(subject);
         }
     }
@@ -154,7 +162,11 @@ pub async fn follow(
     }
     for subject in subjects.iter().filter(|subject| !subject.has_finished) {
         let found = find::inspect(engine, &subject.container).await?;
-        if found.is_none_or(|found| !has_started(&found)) {
+        let is_off = |found| {
+            container::status(&found) == Status::Stopped
+                && (!container::has_ended(&found) || workers.contains(&subject.suite))
+        };
+        if found.is_none_or(is_off) {
             let message = format!("the command has left {} off", subject.suite);
             return Err(Error::action(message).hint("Let it end with `docker compose up -d`."));
         }
@@ -169,10 +181,6 @@ pub async fn follow(
         target.review_dispensed(member).await?;
     }
     Ok(())
-}
-
-fn has_started(found: &ContainerInspectResponse) -> bool {
-    container::status(found) != Status::Stopped || container::has_ended(found)
 }
 
 /// Stores the definition of `member` if its container `found` was made from that, and removes the changes that it has.

@@ -3,10 +3,12 @@
 //! `relocation` gives the model of a release the paths and volumes of the working tree, so that data stays. A
 //! `fingerprint` on each container tells what a release would change. `mounted_code` leads mounts to the code of the
 //! release, `deployment` replaces the containers, `jobs` delays its migrations, and `interruption` kills them. A
-//! project's own `command` replaces the containers itself.
-//! `edited` says whether a plain converge must replace a container for its mounted files, and `outdated` finds what a plain converge has left behind, with the `notes` that are stored beside the cluster's
-//! Compose file.
+//! project's own `command` replaces the containers itself, and its variables make `amendments`.
+//!
+//! `edited` says whether a plain converge must replace a container for its mounted files, and `outdated` finds what a
+//! plain converge has left behind, with the `notes` that are stored beside the cluster's Compose file.
 
+pub mod amendments;
 mod command;
 mod deployment;
 pub mod edited;

@@ -1,6 +1,6 @@
 //! Hands a command of Compose to the real one, with a file that describes the copy.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::io;
 use std::path::Path;
 
@@ -31,6 +31,8 @@ pub struct CopyCall {
     /// The services that it names and the copy lacks.
     pub on_demand: Vec<String>,
     pub is_upgrade: bool,
+    /// Those that the calling script has set.
+    pub variables: BTreeMap<String, String>,
 }
 
 impl CopyCall {
@@ -42,8 +44,15 @@ impl CopyCall {
         scratch: &Path,
     ) -> io::Result<Vec<String>> {
         let original = model.clone();
-        if !self.on_demand.is_empty() {
-            self.add_services(redirection, model)?;
+        let is_building = BUILDING_COMMANDS.contains(&self.command.as_str());
+        if !self.on_demand.is_empty() || (self.is_upgrade && is_building) {
+            let demand = Demand {
+                services: self.on_demand.clone(),
+                release: model.kitchen.release.clone(),
+                variables: self.is_upgrade.then(|| self.variables.clone()),
+            };
+            let asking = async || ask_guard(&redirection.detour.guard_socket, &demand).await;
+            *model = block_on_own_thread(asking).map_err(io::Error::other)??;
         }
         if self.is_upgrade {
             self.protect_images(model);
@@ -52,7 +61,7 @@ impl CopyCall {
         let may_build = self.is_upgrade
             || self.arguments.has(&["--build"])
             || services.any(|service| service.pull_policy.as_deref() == Some("build"));
-        if may_build && BUILDING_COMMANDS.contains(&self.command.as_str()) {
+        if may_build && is_building {
             self.build_each_image_once(model);
             let names: Vec<String> = model.services.keys().cloned().collect();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -71,25 +80,6 @@ impl CopyCall {
         words.push(format!("--project-name={}", redirection.copy_name));
         words.push(format!("--file={}", file.display()));
         Ok([words, vec![self.command], self.arguments.into_words()].concat())
-    }
-
-    fn add_services(&self, redirection: &Redirection, model: &mut Model) -> io::Result<()> {
-        let demand = Demand {
-            services: self.on_demand.clone(),
-            release: model.kitchen.release.clone(),
-        };
-        let asking = async || ask_guard(&redirection.detour.guard_socket, &demand).await;
-        let mut added = block_on_own_thread(asking).map_err(io::Error::other)??;
-        if !self.is_upgrade {
-            // Steps start the members.
-            for service in added.services.values_mut() {
-                service
-                    .depends_on
-                    .retain(|name, _| !model.services.contains_key(name));
-            }
-        }
-        model.add_missing(&added);
-        Ok(())
     }
 
     /// The tags of the images that the kitchen has not built are the user's, and its own are in no registry.
@@ -114,11 +104,27 @@ impl CopyCall {
 
     /// Replicas are services with one tag, which two builds cannot write at once.
     fn build_each_image_once(&self, model: &mut Model) {
+        let builds = model
+            .services
+            .values()
+            .filter_map(|service| service.build.as_ref());
+        let contexts: Vec<String> = builds
+            .flat_map(|build| build.additional_contexts.values())
+            .filter_map(|context| Some(context.strip_prefix("service:")?.into()))
+            .collect();
         let mut services: Vec<_> = model.services.iter_mut().collect();
-        services.sort_by_key(|(name, _)| !self.arguments.operands.contains(name));
+        services.sort_by_key(|(name, _)| {
+            (
+                !self.arguments.operands.contains(name),
+                !contexts.contains(name),
+            )
+        });
         let mut images = HashSet::new();
-        for (_, service) in services {
-            if service.build.is_some() && !images.insert(service.image.clone()) {
+        for (name, service) in services {
+            if service.build.is_some()
+                && !images.insert(service.image.clone())
+                && !contexts.contains(name)
+            {
                 service.build = None;
                 service.pull_policy = Some("never".into());
             }

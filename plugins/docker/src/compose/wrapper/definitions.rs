@@ -6,7 +6,7 @@ use banquet_system::os::is_same_file;
 use super::arguments::Arguments;
 use super::redirection::{Caller, Redirection};
 
-/// The copy has its definitions already, so the variables and files of a call would have no effect.
+/// The copy has its definitions already, so the files of a call, and the variables of a test, would have no effect.
 pub fn check_definitions(
     redirection: &Redirection,
     caller: &Caller,
@@ -30,23 +30,11 @@ pub fn check_definitions(
     plain.take(&["--profile"]);
 
     let has_names = !services.is_empty();
-    let mut wanted = resolve(caller, wanted, &[], has_names)?;
-    let mut plain = resolve(
-        caller,
-        plain,
-        &redirection.list_changed_variables(caller),
-        true,
-    )?;
-    // A script may tag its builds with a version, and the copy has its own tags.
-    for service in wanted
-        .services
-        .values_mut()
-        .chain(plain.services.values_mut())
-    {
-        service
-            .image
-            .take_if(|_| service.build.is_some() && caller.is_upgrade());
-    }
+    let wanted = resolve(caller, wanted, &[], has_names)?;
+    // An upgrade takes the variables over.
+    let mut unset = redirection.list_changed_variables(caller);
+    unset.retain(|_| !caller.is_upgrade());
+    let plain = resolve(caller, plain, &unset, true)?;
     let is_known = |name: &String| {
         has_names
             || redirection

@@ -7,14 +7,16 @@ use std::process::Command;
 use banquet_sdk::project_copy::EngineDetour;
 use banquet_sdk::releases::COMMAND_VARIABLE;
 use banquet_sdk::{Context, Result};
-use banquet_stack::compose::{Outline, Project, read_env_file};
+use banquet_stack::compose::{Model, Outline, Project, read_env_file};
 use banquet_system::files::locate;
 use banquet_system::os::is_same_file;
 use banquet_system::process;
+use banquet_system::tasks::block_on_own_thread;
 use bollard::{API_DEFAULT_VERSION, Docker};
 use serde::{Deserialize, Serialize};
 
 use super::arguments::Arguments;
+use crate::compose::explain::PROJECT_LABEL;
 use crate::compose::isolation::project_name;
 use crate::compose::settings::Settings;
 use crate::compose::stored_file::{file_path, upgrade_path};
@@ -39,6 +41,7 @@ pub struct Redirection {
     pub variables: BTreeMap<String, String>,
     pub detour: EngineDetour,
     pub has_redirected_ports: bool,
+    pub has_memory_volumes: bool,
 }
 
 /// The surroundings of one call.
@@ -84,7 +87,7 @@ fn hash_variable(name: &str, value: &str) -> String {
 impl Redirection {
     pub fn new(cx: &Context, outline: &Outline, detour: &EngineDetour) -> Result<Self> {
         let settings: Settings = cx.config()?;
-        let project = settings.project(cx)?;
+        let (project, policy) = (settings.project(cx)?, settings.policy(cx)?);
         let mut files: Vec<PathBuf> = project
             .files
             .iter()
@@ -105,7 +108,7 @@ impl Redirection {
                 .map(|(name, value)| hash_variable(name, value))
                 .collect(),
             outline: outline.clone(),
-            is_shared: settings.policy(cx)?.lists(&[&outline.name]),
+            is_shared: policy.lists(&[&outline.name]),
             copy_name: project_name(&cx.identity),
             copy_file: file_path(cx),
             upgrade_file: upgrade_path(cx),
@@ -113,6 +116,7 @@ impl Redirection {
             variables: project.environment.clone(),
             detour: detour.clone(),
             has_redirected_ports: false,
+            has_memory_volumes: policy.options.has_memory_volumes,
         })
     }
 
@@ -133,7 +137,7 @@ impl Redirection {
             .filter(|(name, value)| !self.known_variables.contains(&hash_variable(name, value)));
         let is_for_tools = |name: &str| {
             ["PATH", "HOME", "PWD", "NO_PROXY", "no_proxy"].contains(&name)
-                || ["DOCKER_", "COMPOSE_"]
+                || ["DOCKER_HOST", "DOCKER_CONFIG", "DOCKER_CONTEXT", "COMPOSE_"]
                     .iter()
                     .any(|it| name.starts_with(it))
         };
@@ -257,6 +261,37 @@ impl Redirection {
         }
     }
 
+    /// Leads the `words` of `docker volume`, `docker system` or `docker run` to the volumes of the copy, which `model` has.
+    pub fn redirect_volume_call(
+        &self,
+        command: &str,
+        words: &[String],
+        model: &Model,
+    ) -> Vec<String> {
+        let mut words = words.to_vec();
+        for (key, name) in &self.outline.volumes {
+            let Some(copy) = model.volumes.get(key).map(|volume| &volume.name) else {
+                continue;
+            };
+            let mut is_mount = false;
+            for word in &mut words {
+                if command == "volume" && word == name {
+                    word.clone_from(copy);
+                } else if is_mount && word.starts_with(&format!("{name}:"))
+                    || word.starts_with(&format!("--volume={name}:"))
+                {
+                    *word = word.replacen(&format!("{name}:"), &format!("{copy}:"), 1);
+                }
+                is_mount = ["-v", "--volume"].contains(&word.as_str());
+            }
+        }
+        let has_volumes = command == "volume" || words.iter().any(|word| word == "--volumes");
+        if has_volumes && words.first().is_some_and(|word| word == "prune") {
+            words.push(format!("--filter=label={PROJECT_LABEL}={}", self.copy_name));
+        }
+        words
+    }
+
     /// The member for the name or id of a container in the user's project, or in the copy.
     pub fn member_for_container(&self, word: &str) -> Option<String> {
         let is_id = word.len() >= 12 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -275,16 +310,11 @@ impl Redirection {
     /// It asks the guard itself, because a call of `docker` would double the time of the command.
     fn find_name(&self, id: &str) -> Option<String> {
         let address = self.detour.variables.get("DOCKER_HOST")?;
-        let ask = || {
-            let mut builder = tokio::runtime::Builder::new_current_thread();
-            builder.enable_all().build().ok()?.block_on(async {
-                let engine =
-                    Docker::connect_with_local(address, LOOKUP_SECONDS, API_DEFAULT_VERSION);
-                engine.ok()?.inspect_container(id, None).await.ok()?.name
-            })
+        let ask = async || {
+            let engine = Docker::connect_with_local(address, LOOKUP_SECONDS, API_DEFAULT_VERSION);
+            engine.ok()?.inspect_container(id, None).await.ok()?.name
         };
-        // A program that embeds the kitchen may have a runtime on this thread.
-        std::thread::scope(|scope| scope.spawn(ask).join().ok()?)
+        block_on_own_thread(ask).ok()?
     }
 
     pub fn container_of(&self, member: &str) -> String {

@@ -20,6 +20,7 @@ const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
 const NO_REMOVAL: &str = "a test cannot remove a member. For a new container, use `docker compose up -d --force-recreate SERVICE`.";
 const NO_SCALING: &str =
     "a test cannot scale a service. Use the steps `create` and `destroy` on its replicas.";
+const NO_WIPING: &str = "`down -v` would delete the data, but a volume in memory stays until the cluster is destroyed. Remove `volumes: memory` to test that.";
 const NO_WATCHING: &str =
     "`watch` cannot change the copy. Run `kitchen converge` after your edits.";
 const NO_ATTACHING: &str = "the cluster runs already. Add `-d`, or wait for a service with `{step: wait SERVICE, exit_code: 0}`.";
@@ -55,6 +56,16 @@ impl Translator<'_> {
         let translation = match command.as_str() {
             _ if names_other_engine(&global) => Translation::Unchanged,
             "compose" => self.compose(rest),
+            "run" | "system" | "volume" if self.caller.is_upgrade() => {
+                self.model.map_or(Translation::Unchanged, |model| {
+                    let words = self.redirection.redirect_volume_call(command, rest, model);
+                    if words == rest {
+                        Translation::Unchanged
+                    } else {
+                        Translation::Call(words)
+                    }
+                })
+            }
             _ => self.container_command(command, Arguments::parse(command, rest)),
         };
         match translation {
@@ -110,10 +121,13 @@ impl Translator<'_> {
         });
         let defined = match command.as_str() {
             "run" => arguments.operands.get(..1),
-            "up" => Some(&arguments.operands[..]),
+            "build" | "create" | "up" => Some(&arguments.operands[..]),
             _ => None,
         };
-        let refusal = refuse(command, &arguments).map(String::from);
+        let is_wiping = is_upgrade && command == "down" && arguments.has(&["-v", "--volumes"]);
+        let refusal = refuse(command, &arguments)
+            .or((is_wiping && redirection.has_memory_volumes).then_some(NO_WIPING))
+            .map(String::from);
         if let Some(reason) = refusal
             .or_else(|| definitions::check_definitions(redirection, self.caller, words, defined?))
         {
@@ -143,12 +157,16 @@ impl Translator<'_> {
         if command == "run" {
             redirection.redirect_volumes(&mut arguments);
         }
+        let changed = redirection.list_changed_variables(self.caller).into_iter();
         let call = CopyCall {
             global: global.into_words(),
             command: command.clone(),
             arguments,
             on_demand,
             is_upgrade,
+            variables: changed
+                .map(|name| (name.into(), self.caller.variables[name].clone()))
+                .collect(),
         };
         Translation::OnCopy(steps, Some(call))
     }
@@ -323,10 +341,16 @@ mod tests {
         for name in ["compose.yaml", "other.yaml"] {
             std::fs::write(root.path().join(name), "").unwrap();
         }
-        let parse =
-            |services| Model::from_json(json!({"name": "shop", "services": services})).unwrap();
-        let original = parse(json!({"web": {"scale": 2}, "db": {"container_name": "pg"}}));
-        let copy = parse(json!({"web-1": {}, "web-2": {}, "db": {}}));
+        let parse = |volume, services| {
+            let volumes = json!({"data": {"name": volume}});
+            Model::from_json(json!({"name": "shop", "services": services, "volumes": volumes}))
+                .unwrap()
+        };
+        let original = parse(
+            "shop_data",
+            json!({"web": {"scale": 2}, "db": {"container_name": "pg"}}),
+        );
+        let copy = parse("copy_data", json!({"web-1": {}, "web-2": {}, "db": {}}));
         let (variable, line) = line
             .strip_prefix("upgrade: ")
             .map_or(("KITCHEN_STEP_SOCKET", line), |rest| {
@@ -401,6 +425,19 @@ mod tests {
                 "compose up -d -V web-1 web-2",
             ),
             ("upgrade: rm -f pg", "rm -f copy-db"),
+            (
+                "upgrade: volume rm -f shop_data other",
+                "volume rm -f copy_data other",
+            ),
+            (
+                "upgrade: run --volume=shop_data:/a -v shop_data:/b tar shop_data",
+                "run --volume=copy_data:/a -v copy_data:/b tar shop_data",
+            ),
+            ("upgrade: system prune -f", "Unchanged"),
+            (
+                "upgrade: volume prune -f",
+                "volume prune -f --filter=label=com.docker.compose.project=copy",
+            ),
             ("container", "Unchanged"),
         ] {
             assert_eq!(translate(line, true), expected, "{line}");
