@@ -119,6 +119,6 @@ fn commands_of_both_releases_share_a_token_but_spare_the_users_files() {
         ran.prints("has saved .env.test")
             .prints_no("runs in the working tree");
         assert_eq!(project.read(".env.test"), "mine");
-        assert!(!project.has("token"));
+        assert_eq!(project.read("token"), "new\n");
     }
 }

@@ -151,6 +151,16 @@ fn command_reaches_the_host_port_of_a_service_that_it_has_added() {
         "UPGRADE\nwait web2",
     );
     project
+        .kitchen("test --destroy=always")
+        .exits(11)
+        .prints(&format!("both need the host port {port}"));
+    project.write(
+        "compose.yaml",
+        &project
+            .read("compose.yaml")
+            .replace(&format!(":{port}:"), "::"),
+    );
+    project
         .kitchen("test --gate --destroy=always")
         .exits(10)
         .prints("the command has not removed web1");
@@ -276,4 +286,31 @@ services:
         .kitchen("test --destroy=always")
         .exits(11)
         .prints("the command has left worker off");
+}
+
+#[needs("compose")]
+#[test]
+fn migration_with_a_profile_keeps_its_old_image_until_the_command_builds_it() {
+    let files = [
+        (
+            "compose.yaml",
+            "
+services:
+  web: {<<: *idle, init: true, environment: {V: '@'}, volumes: ['data:/data']}
+  migrate: {build: ., volumes: ['data:/data'], profiles: [tools]}
+volumes: {data: }",
+        ),
+        ("Dockerfile", "FROM banquet/busybox:1\nCMD touch /data/@"),
+    ];
+    for (build, version) in [
+        ("build", 1),
+        ("--profile tools build", 2),
+        ("build migrate", 2),
+    ] {
+        let script = format!("$COMPOSE {build}\n$COMPOSE run --rm -T migrate\n$COMPOSE up -d");
+        let steps = format!("UPGRADE\n{{step: exec web, command: test $(ls /data) = {version}}}");
+        let project = with_deployment(&files, &script, &steps);
+        project.kitchen("test --gate").succeeds();
+        project.kitchen("gc --yes --all").succeeds();
+    }
 }

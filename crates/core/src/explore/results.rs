@@ -158,6 +158,9 @@ pub struct Trial {
     pub delay: Option<f64>,
     /// Why it has no result.
     pub undecided: Option<String>,
+    /// What the user's own command for an upgrade has left undone.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) omissions: Vec<String>,
     /// How long the check failed, if it was watched and came back.
     pub outage: Option<f64>,
     /// From the end of the fault to the end of the first of the steady passes.
@@ -327,7 +330,11 @@ impl Exploration {
             }))
             .chain(self.experiments.iter_mut().flat_map(|trial| {
                 let symptoms = trial.symptoms.values_mut();
-                trial.undecided.iter_mut().chain(symptoms)
+                trial
+                    .undecided
+                    .iter_mut()
+                    .chain(symptoms)
+                    .chain(&mut trial.omissions)
             }))
             .chain(self.not_covered.unsupported.values_mut())
             .chain(

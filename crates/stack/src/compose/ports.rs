@@ -24,6 +24,22 @@ pub struct Port {
     pub is_mapped: bool,
 }
 
+impl Port {
+    /// The host port that both need, if neither has a choice.
+    pub fn find_clash(&self, other: &Self) -> Option<u16> {
+        let range = self.host_ports.as_ref().filter(|range| range.len() == 1)?;
+        let [own_address, other_address] = [self, other].map(|port| {
+            port.host_address
+                .filter(|address| !address.is_unspecified())
+        });
+        let is_apart = own_address
+            .zip(other_address)
+            .is_some_and(|(one, other)| one != other);
+        (self.host_ports == other.host_ports && self.is_udp == other.is_udp && !is_apart)
+            .then_some(*range.start())
+    }
+}
+
 pub(super) fn read_ports(service: &Definition) -> Vec<Port> {
     let mapped = service.ports.iter().filter(|port| port.protocol != "sctp");
     let mapped = mapped.map(|port| Port {

@@ -172,7 +172,7 @@ impl Stack<'_> {
         Ok(model)
     }
 
-    async fn isolate(
+    pub async fn isolate(
         &self,
         resolved: &Resolved,
         mut model: Model,

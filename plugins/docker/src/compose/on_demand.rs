@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::Result;
-use banquet_stack::compose::{Model, ProjectRelease};
+use banquet_stack::compose::ProjectRelease;
+use banquet_stack::compose::model::{Definition, Model};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -46,7 +47,11 @@ pub async fn define(stack: &Stack<'_>, demand: &Demand) -> Result<Model> {
         amend(&mut model, &active.outline, &before, &now)?;
     }
     if !demand.services.is_empty() {
-        let mut added = define_others(stack, &active, origin, &demand.services).await?;
+        let replaced = demand
+            .variables
+            .as_ref()
+            .map(|_| &model.kitchen.replaced_release[..]);
+        let mut added = define_others(stack, origin, &demand.services, replaced).await?;
         // In a test, steps start the members.
         for service in added
             .services
@@ -64,13 +69,74 @@ pub async fn define(stack: &Stack<'_>, demand: &Demand) -> Result<Model> {
 
 /// Copies the mounts and builds the images of these services, and of the others of their kind that they depend on.
 /// Returns a model that has only them. It lacks a name that the project does not have.
+///
+/// If a command upgrades from the `replaced` release, an image without a name is that of the last deployment.
 async fn define_others(
     stack: &Stack<'_>,
-    active: &Resolved,
-    mut origin: ProjectRelease,
+    origin: ProjectRelease,
     services: &[String],
+    replaced: Option<&[String]>,
 ) -> Result<Model> {
     let cx = stack.cx;
+    let (resolved, instances) = read_others(stack, origin, services).await?;
+    let names: Vec<&str> = instances.keys().map(String::as_str).collect();
+    let mut draft = stack.draft(&resolved, instances.clone(), &names).await?;
+    let mut model = draft.model.clone();
+    draft.model.services.clear();
+    draft
+        .model
+        .kitchen
+        .instances
+        .clone_from(&draft.stored.kitchen.instances);
+    draft.store(cx, &[])?;
+    let replaced = replaced.filter(|_| model.kitchen.has_one_checkout);
+    for name in names {
+        match (replaced, &model.services[name]) {
+            (
+                Some(words),
+                Definition {
+                    build: Some(_),
+                    image: Some(image),
+                    ..
+                },
+            ) if !resolved.model.has_named_build(name) => {
+                if stack.engine.asked.inspect_image(image).await.is_err() {
+                    build_as_before(stack, words, name).await?;
+                }
+            }
+            _ => stack.build(&model, &[name]).await?,
+        }
+    }
+    model
+        .services
+        .retain(|name, _| instances.contains_key(name));
+    Ok(model)
+}
+
+/// Does nothing if the release with these `words` lacks `service`.
+async fn build_as_before(stack: &Stack<'_>, words: &[String], service: &str) -> Result<()> {
+    let origin = stack
+        .cluster
+        .resolved(stack.cx, words)
+        .await?
+        .origin
+        .clone();
+    let (resolved, instances) = read_others(stack, origin, &[service.into()]).await?;
+    let mut model = resolved.model.clone();
+    model.kitchen = require_file(stack.cx)?.kitchen;
+    model.kitchen.instances.extend(instances);
+    let model = stack.isolate(&resolved, model, &[service]).await?;
+    Ok(stack.build(&model, &[service]).await?)
+}
+
+/// The release in which `services` and their dependencies are members too, and the instances of those that were none.
+async fn read_others(
+    stack: &Stack<'_>,
+    mut origin: ProjectRelease,
+    services: &[String],
+) -> Result<(Resolved, BTreeMap<String, String>)> {
+    let cx = stack.cx;
+    let active = stack.cluster.resolved(cx, &origin.release.words).await?;
     origin.project.profiles = vec!["*".into()];
     let mut resolved = Resolved::read(stack.cluster.program().await?, cx, origin).await?;
     cx.secrets
@@ -102,19 +168,5 @@ async fn define_others(
             service.members.clear();
         }
     }
-    let names: Vec<&str> = instances.keys().map(String::as_str).collect();
-    let mut draft = stack.draft(&resolved, instances.clone(), &names).await?;
-    let mut model = draft.model.clone();
-    draft.model.services.clear();
-    draft
-        .model
-        .kitchen
-        .instances
-        .clone_from(&draft.stored.kitchen.instances);
-    draft.store(cx, &[])?;
-    stack.build(&model, &names).await?;
-    model
-        .services
-        .retain(|name, _| instances.contains_key(name));
-    Ok(model)
+    Ok((resolved, instances))
 }

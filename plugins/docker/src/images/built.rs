@@ -68,7 +68,11 @@ pub async fn list(engine: &Engine) -> Result<Vec<Built>> {
             (true, false) => false,
             // A build that has not ended has no recipe yet, and nothing is made from it but by its
             // id.
-            (true, true) => origin.recipe.is_none() || is_unchanged(engine, &image.id).await,
+            (true, true) => {
+                origin.recipe.is_none()
+                    || is_built_by_compose(&image)
+                    || is_unchanged(engine, &image.id).await
+            }
         };
         if is_ours {
             built.push(Built {
@@ -100,6 +104,16 @@ fn named(image: &ImageSummary) -> Vec<String> {
         .filter(|name| !name.starts_with("<none>"))
         .cloned()
         .collect()
+}
+
+/// An image that somebody has committed from a service's container has the labels of that too.
+fn is_built_by_compose(image: &ImageSummary) -> bool {
+    let has = |key: &str| {
+        image
+            .labels
+            .contains_key(&format!("com.docker.compose.{key}"))
+    };
+    has("project") && !has("config-hash")
 }
 
 /// Whether the last layer of the image is one of those that our builds end with.

@@ -98,6 +98,7 @@ pub(in crate::explore) fn summarize(
     let has_damage = breaches().any(|breach| breach.severity == Severity::Damage);
     let longest = breaches().map(|breach| breach.lasted).max();
     Trial {
+        omissions: Vec::new(),
         name: experiment.name(),
         subject: Some(subject.into()),
         target: experiment.row(),

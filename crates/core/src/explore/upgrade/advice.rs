@@ -60,10 +60,19 @@ impl Adviser<'_> {
         };
         let mut sentences = vec![self.describe_way(way), self.describe_way_back()];
         sentences.extend(self.list_warnings());
+        let mut trials = self.results.experiments.iter();
+        let plain = trials.find(|trial| trial.fault == UPGRADE);
+        let omissions = plain
+            .map(|trial| trial.omissions.clone())
+            .unwrap_or_default();
+        if !omissions.is_empty() {
+            sentences.push("The command leaves a part of the release out.".into());
+        }
         let mut advice = Advice {
             summary: sentences.join(" "),
             way: Some(way),
             commands,
+            notes: omissions,
             ..Advice::default()
         };
         if self.answer(ROLLBACK) == Answer::Safe {

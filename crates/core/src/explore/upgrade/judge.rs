@@ -86,6 +86,17 @@ fn find_gap(stage: &Stage, trace: &Trace) -> Option<String> {
     unfinished.or_else(unmet)
 }
 
+fn list_omissions(stage: &Stage, trace: &Trace) -> Vec<String> {
+    let entries = trace.entries.iter().filter(|_| stage.is_by_command());
+    let describe = |observed: &Observed| match observed {
+        Observed::FaultDoubtful { message, help } => Some(format!("Warning: {message}. {help}")),
+        _ => None,
+    };
+    entries
+        .filter_map(|entry| describe(&entry.observed))
+        .collect()
+}
+
 /// The time by which the slowest run of a move has exceeded a `usual` one, unless load can explain it.
 /// A request can wait for a lock or for a new container, and then pass.
 fn measure_hang(slowest: u64, usual: u64) -> u64 {
@@ -180,6 +191,7 @@ pub(super) fn summarize(stage: &Stage, seen: &Observation) -> Trial {
         symptoms,
         delay: None,
         undecided: doubt.or_else(|| find_gap(stage, trace).filter(|_| has_passed)),
+        omissions: list_omissions(stage, trace),
         outage: outage.map(seconds),
         recovery: after.and_then(|runs| Some(seconds(runs.recovered_at? - runs.began))),
         noticed: first_failure.is_some(),

@@ -125,6 +125,7 @@ pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
     let project = &job.run.kitchen.project;
     let mut cx = plan::plugin_context(project, &member.instance, Kind::Driver, &job.run.id);
     cx.cancel = job.run.stop.now.clone();
+    cx.secrets = Arc::new(job.run.sink.secrets.clone());
     add_service_variables(job, &mut cx);
     cx
 }

@@ -46,6 +46,16 @@ impl Model {
         Some(builder)
     }
 
+    /// Whether the image of `service` is built under a name of the user's, and so could come from a registry.
+    pub fn has_named_build(&self, service: &str) -> bool {
+        let image = self
+            .services
+            .get(service)
+            .and_then(|own| own.image.as_ref());
+        let builder = image.and_then(|image| self.find_builder(image));
+        builder.is_some_and(|name| self.services[name].image.is_some())
+    }
+
     /// The services that a build of `names` builds: those with a `build`, and those that they have as contexts.
     pub fn list_built<'a>(&'a self, names: &[&'a str]) -> BTreeSet<&'a str> {
         let mut built = BTreeSet::new();

@@ -50,6 +50,8 @@ keys! {
         release: Vec<String>,
         /// Whether all releases take turns in one set of mounted files and built images, as on a server.
         has_one_checkout: bool,
+        /// In the file for a command that upgrades: the words of the release that it replaces.
+        replaced_release: Vec<String>,
     }
 }
 

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::releases::{CommandPhase, IMAGE, Participant, is_change_of_files};
+use banquet_sdk::releases::{CommandPhase, IMAGE, Participant, Release, is_change_of_files};
 use banquet_sdk::{Context, Error, Health, Result, Status};
-use banquet_stack::compose::Lifetime;
 use banquet_stack::compose::model::{Definition, Model, Named};
+use banquet_stack::compose::{Lifetime, Port};
 use bollard::models::ContainerInspectResponse;
 use tokio::time::Instant;
 
@@ -59,12 +59,8 @@ pub async fn prepare(target: &Target<'_>, cx: &Context, members: &mut [Participa
             continue;
         };
         keep_container(new, &stored.services[suite], &member.changes);
-        // An image with a name can come from a registry. One without a name changes only if the command builds it.
-        let written = resolved.model.services[&service.name].image.as_ref();
-        let builder = written.and_then(|image| resolved.model.find_builder(image));
-        if member.launch.is_empty()
-            || builder.is_some_and(|name| resolved.model.services[name].image.is_some())
-        {
+        // An image without a name changes only if the command builds it.
+        if member.launch.is_empty() || resolved.model.has_named_build(&service.name) {
             provided.push(suite);
         }
     }
@@ -75,6 +71,10 @@ pub async fn prepare(target: &Target<'_>, cx: &Context, members: &mut [Participa
         ..stored
     });
     stack.build(&model, &provided).await?;
+    let existing = members.iter().filter(|member| !member.launch.is_empty());
+    let mut releases = existing.map(|member| Release::read_words(&member.state));
+    let own = &resolved.origin.release.words;
+    model.kitchen.replaced_release = releases.find(|words| words != own).unwrap_or(own.clone());
     Ok(write_model(&upgrade_path(cx), &model)?)
 }
 
@@ -160,6 +160,8 @@ pub async fn follow(
     } else if phase == CommandPhase::Failed {
         return Ok(());
     }
+    check_host_ports(target, members).await?;
+    let mut off = Vec::new();
     for subject in subjects.iter().filter(|subject| !subject.has_finished) {
         let found = find::inspect(engine, &subject.container).await?;
         let is_off = |found| {
@@ -167,9 +169,12 @@ pub async fn follow(
                 && (!container::has_ended(&found) || workers.contains(&subject.suite))
         };
         if found.is_none_or(is_off) {
-            let message = format!("the command has left {} off", subject.suite);
-            return Err(Error::action(message).hint("Let it end with `docker compose up -d`."));
+            off.push(subject.suite.as_str());
         }
+    }
+    if !off.is_empty() {
+        let message = format!("the command has left {} off", off.join(", "));
+        return Err(Error::action(message).hint("Let it end with `docker compose up -d`."));
     }
     await_members(
         engine,
@@ -179,6 +184,37 @@ pub async fn follow(
     .await?;
     for member in members {
         target.review_dispensed(member).await?;
+    }
+    Ok(())
+}
+
+/// The containers of the copy publish no port, so the engine does not notice that an old one is in the way.
+async fn check_host_ports(target: &Target<'_>, members: &[Participant]) -> Result<()> {
+    let mut taken: Vec<(&str, Port)> = Vec::new();
+    for member in members
+        .iter()
+        .filter(|member| member.status == Status::Running)
+    {
+        let suite = member.cx.identity.suite.as_str();
+        let words = Release::read_words(&member.state);
+        let resolved = target.cluster.resolved(&member.cx, &words).await?;
+        let Some(service) = resolved.outline.service_of(suite) else {
+            continue;
+        };
+        for port in &service.ports {
+            let mut others = taken
+                .iter()
+                .filter(|(other, _)| !service.members.iter().any(|own| own == other));
+            if let Some((other, number)) =
+                others.find_map(|(other, known)| Some((other, port.find_clash(known)?)))
+            {
+                let message = format!(
+                    "the command would fail on a server, because {other} and {suite} both need the host port {number}"
+                );
+                return Err(Error::action(message).hint("Let it remove the old service first, as `docker compose up -d --remove-orphans` does."));
+            }
+        }
+        taken.extend(service.ports.iter().map(|port| (suite, port.clone())));
     }
     Ok(())
 }

@@ -55,6 +55,15 @@ pub fn check_definitions(
     ))
 }
 
+/// The services with a `build` in the files and profiles that `words` select.
+pub fn list_built_services(caller: &Caller, words: &[String]) -> Vec<String> {
+    let mut global = Arguments::parse("compose", words);
+    global.operands.clear();
+    let mut model = resolve(caller, global, &[], false).unwrap_or_default();
+    model.services.retain(|_, service| service.build.is_some());
+    model.services.into_keys().collect()
+}
+
 /// The model of the files that `global` selects, without the variables in `unset`.
 pub fn resolve(
     caller: &Caller,

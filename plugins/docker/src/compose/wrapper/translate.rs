@@ -119,8 +119,14 @@ impl Translator<'_> {
         arguments.options.retain(|(name, value)| {
             name != "--scale" || !value.as_ref().is_some_and(|scale| self.has_scale(scale))
         });
+        let mut of_profiles = Vec::new();
+        if command == "build" && arguments.operands.is_empty() {
+            of_profiles = definitions::list_built_services(self.caller, words);
+            of_profiles.retain(|name| !self.is_defined(&self.list_members(name)[0]));
+        }
         let defined = match command.as_str() {
             "run" => arguments.operands.get(..1),
+            "build" if !of_profiles.is_empty() => None,
             "build" | "create" | "up" => Some(&arguments.operands[..]),
             _ => None,
         };
@@ -133,7 +139,8 @@ impl Translator<'_> {
         {
             return Translation::Refuse(reason);
         }
-        let (members, on_demand) = self.name_members(command, &mut arguments);
+        let (members, mut on_demand) = self.name_members(command, &mut arguments);
+        on_demand.append(&mut of_profiles);
         let mut steps = Vec::new();
         if !is_upgrade {
             if let ([other, ..], false, Some(_)) = (
