@@ -28,7 +28,18 @@ fn models_are_read_whole() {
         "compose-release",
     ] {
         assert_read_whole(store, "compose.json", |file| {
-            require_file(&build_context(file)).unwrap().to_json()
+            let mut model = require_file(&build_context(file)).unwrap().to_json();
+            // The model does not write a default.
+            for service in model["services"].as_object_mut().unwrap().values_mut() {
+                for mount in service["volumes"].as_array_mut().into_iter().flatten() {
+                    mount
+                        .as_object_mut()
+                        .unwrap()
+                        .entry("read_only")
+                        .or_insert(false.into());
+                }
+            }
+            model
         });
     }
 }

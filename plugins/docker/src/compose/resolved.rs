@@ -14,8 +14,7 @@ use tokio::sync::OnceCell;
 
 use super::mounts::rewrite::replace_networks;
 use super::releases::manifest::Manifest;
-use super::releases::mounted_code::copy_read_only_code;
-use super::releases::relocation::relocate;
+use super::releases::relocation::{copy_read_only_code, relocate};
 use super::secrets;
 use super::settings::Settings;
 use super::shared_originals::read_cluster_policy;

@@ -21,6 +21,8 @@ macro_rules! keys {
     };
 }
 
+mod build;
+mod files;
 mod images;
 mod mounts;
 mod project;
@@ -28,7 +30,7 @@ mod service;
 
 use serde::{Deserialize, Deserializer};
 
-pub use images::Build;
+pub use build::Build;
 pub use mounts::{BindOptions, FileKind, FileSource, FileUse, Mount, VolumeOptions};
 pub use project::{Extension, Model, Resource};
 pub use service::{Definition, Edge, HealthCheck, Hook, PortMapping};

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::Named;
-use super::images::Build;
+use super::build::Build;
 use super::mounts::{FileUse, Mount};
 
 keys! {

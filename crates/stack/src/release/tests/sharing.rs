@@ -82,7 +82,10 @@ fn saved_files_go_both_ways_and_their_copies_are_removed() {
     drop(run);
     assert!(project.root.join("tmp/auth/token").exists() && project.root.join("cookies").exists());
     assert!(!project.root.join("kept").exists());
-    assert!(!project.root.join("../old/cookies").exists());
+    assert_eq!(
+        fs::read_to_string(project.root.join("../old/cookies")).unwrap(),
+        "2"
+    );
 
     // A reproducer runs only the old script.
     let run = Run::begin(&project, "../old");

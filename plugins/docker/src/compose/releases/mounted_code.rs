@@ -11,8 +11,8 @@ use std::time::SystemTime;
 use banquet_helper::copy_protocol::Report;
 use banquet_sdk::releases::Release;
 use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_stack::compose::Storage;
 use banquet_stack::compose::model::{FileKind, Model};
-use banquet_stack::compose::{Outline, ProjectRelease, Storage};
 use banquet_stack::release::Mapping;
 
 use super::manifest::Manifest;
@@ -31,29 +31,6 @@ pub fn redirect_to_release(model: &mut Model, release: &Release, root: &Path) {
     model.change_paths(|path, is_read_only| {
         Some(mapping.to_release(path)).filter(|counterpart| is_read_only && counterpart.exists())
     });
-}
-
-/// Adds the read-only paths of `model` that one of `releases` has too to the storage that is copied.
-pub fn copy_read_only_code(
-    outline: &mut Outline,
-    model: &Model,
-    releases: &[ProjectRelease],
-    root: &Path,
-) {
-    let mappings: Vec<Mapping> = releases
-        .iter()
-        .map(|named| Mapping::new(&named.release, root))
-        .collect();
-    let code = model.list_read_only_paths().into_iter().filter(|path| {
-        let mut counterparts = mappings.iter().map(|mapping| mapping.to_release(path));
-        counterparts.any(|counterpart| counterpart != *path && counterpart.exists())
-    });
-    let mut services = outline.services.iter_mut();
-    if let Some(service) = services.find(|service| !service.members.is_empty()) {
-        service
-            .writable_storage
-            .extend(code.map(|path| Storage::Bind(path.into())));
-    }
 }
 
 /// A path of the workstation that a member mounts.

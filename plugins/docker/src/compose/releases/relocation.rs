@@ -4,8 +4,9 @@
 //! name that the engine would give it, so a renamed one starts empty, as it would in production.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
-use banquet_stack::compose::Model;
+use banquet_stack::compose::{Model, Outline, ProjectRelease, Storage};
 use banquet_stack::release::Mapping;
 
 /// `volumes` has the engine's name of each volume of the working tree.
@@ -16,6 +17,29 @@ pub fn relocate(model: &mut Model, mapping: &Mapping, volumes: &BTreeMap<String,
         (counterpart.exists() || !path.is_file()).then_some(counterpart)
     });
     rename_volumes(model, volumes);
+}
+
+/// Adds the read-only paths of `model` that one of `releases` has too to the storage that is copied.
+pub fn copy_read_only_code(
+    outline: &mut Outline,
+    model: &Model,
+    releases: &[ProjectRelease],
+    root: &Path,
+) {
+    let mappings: Vec<Mapping> = releases
+        .iter()
+        .map(|named| Mapping::new(&named.release, root))
+        .collect();
+    let code = model.list_read_only_paths().into_iter().filter(|path| {
+        let mut counterparts = mappings.iter().map(|mapping| mapping.to_release(path));
+        counterparts.any(|counterpart| counterpart != *path && counterpart.exists())
+    });
+    let mut services = outline.services.iter_mut();
+    if let Some(service) = services.find(|service| !service.members.is_empty()) {
+        service
+            .writable_storage
+            .extend(code.map(|path| Storage::Bind(path.into())));
+    }
 }
 
 fn rename_volumes(model: &mut Model, current: &BTreeMap<String, String>) {
