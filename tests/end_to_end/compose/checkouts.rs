@@ -101,7 +101,7 @@ services:
 #[test]
 fn commands_of_both_releases_share_a_token_but_spare_the_users_files() {
     let steps = "
-        {step: run, release: v1, command: echo old > token && echo old > .env.test}
+        {step: run, release: v1, command: echo old | tee token && echo old > .env.test}
         {probe: {write: 'grep -q old token && echo $KITCHEN_ID >> ids', read: cat ids}}
         upgrade all
         {step: run, command: echo new > token}

@@ -26,7 +26,7 @@ pub use code::{Code, CodeFile, CodeReader, OWN_DIRECTORIES};
 pub use export::{is_unused_for, list_exports, remove_export};
 pub use git::REPOSITORY_VARIABLES;
 pub use mapping::Mapping;
-pub use sharing::{Occasion, share_files};
+pub use sharing::{Occasion, is_shared_file, share_files};
 pub use words::find_release;
 
 /// Call it when a command ends. The copies stay while the project has a machine, which may need them.

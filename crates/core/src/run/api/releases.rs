@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use banquet_sdk::releases::Release;
-use banquet_stack::release::{Occasion, REPOSITORY_VARIABLES, share_files};
+use banquet_stack::release::{Occasion, REPOSITORY_VARIABLES, is_shared_file, share_files};
 use banquet_system::tasks::spawn_blocking;
 use tokio::process::Command;
 
@@ -115,14 +115,16 @@ impl WorkstationService<'_> {
 /// A word of `command` that names something in `working_tree` alone.
 fn find_missing_file(command: &str, release: &Path, working_tree: &Path) -> Option<String> {
     let words = shell_words::split(command).unwrap_or_default();
-    let is_missing = |(index, word): &(usize, String)| {
+    let is_missing = |(index, word): &(usize, &String)| {
         let path = working_tree.join(word);
         // A plain word can be the name of a program or of its command, and of a directory by chance.
         let is_path = word.contains('/') || (*index > 0 && path.is_file());
-        is_path && path.exists() && !release.join(word).exists()
+        let is_output =
+            (*index > 0 && words[index - 1].ends_with('>')) || is_shared_file(working_tree, &path);
+        is_path && !is_output && path.exists() && !release.join(word).exists()
     };
-    let found = words.into_iter().enumerate().find(is_missing);
-    found.map(|(_, word)| word)
+    let found = words.iter().enumerate().find(is_missing);
+    found.map(|(_, word)| word.clone())
 }
 
 #[cfg(test)]
@@ -145,5 +147,6 @@ mod tests {
         assert_eq!(find("sh smoke").as_deref(), Some("smoke"));
         assert_eq!(find("./seed http://localhost/ /dev/null"), None);
         assert_eq!(find("make test"), None);
+        assert_eq!(find("./seed > smoke"), None);
     }
 }

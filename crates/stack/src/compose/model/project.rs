@@ -18,6 +18,7 @@ keys! {
         volumes: Named<Resource>,
         secrets: Named<FileSource>,
         configs: Named<FileSource>,
+        models: Named<Value>,
         #[serde(rename = "x-kitchen")]
         kitchen: Extension,
     }
@@ -108,13 +109,17 @@ impl Model {
             .collect()
     }
 
-    /// Adds the services and resources that only `other` has.
+    /// Adds the services, resources and other keys that only `other` has.
     pub fn add_missing(&mut self, other: &Self) {
         add_missing(&mut self.services, &other.services);
         add_missing(&mut self.networks, &other.networks);
         add_missing(&mut self.volumes, &other.volumes);
         add_missing(&mut self.secrets, &other.secrets);
         add_missing(&mut self.configs, &other.configs);
+        add_missing(&mut self.models, &other.models);
+        for (key, value) in &other.other {
+            self.other.entry(key).or_insert_with(|| value.clone());
+        }
     }
 }
 

@@ -83,6 +83,13 @@ pub(super) fn finish_project(root: &Path) {
     }
 }
 
+/// Whether `path` of the project in `root` is the copy of a file that a command has saved, also in an earlier run.
+pub fn is_shared_file(root: &Path, path: &Path) -> bool {
+    let projects = lock_projects();
+    let project = projects.get(root).zip(os::real_path(path).ok());
+    project.is_some_and(|(project, path)| project.ledger.has(&path))
+}
+
 /// Copies the files that commands have saved in `release` or in the working tree to the other one. Returns those files
 /// of the working tree that it has not replaced, because they are the user's. Blocks.
 pub fn share_files(
