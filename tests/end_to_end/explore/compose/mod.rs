@@ -108,7 +108,7 @@ address=$($COMPOSE exec -T app hostname -i)
 until $COMPOSE exec -T db netstat -tn | grep \"$address:\"; do sleep 0.2; done
 $COMPOSE exec -T app ip link set eth0 down
 $COMPOSE kill app heir
-$COMPOSE start heir
+$COMPOSE up -d --no-deps heir
 test \"$($COMPOSE exec -T heir hostname -i)\" = \"$address\"
 ";
     Project::new()
