@@ -206,7 +206,10 @@ fn a_compose_member_is_created_again_from_the_stored_model() {
         let read_model = || -> Value {
             serde_json::from_str(&project.read(".kitchen/clusters/pair-p/compose.json")).unwrap()
         };
-        let stored = read_model();
+        let mut stored = read_model();
+        // To Compose, a null is a missing key.
+        let service = stored["services"]["b"].as_object_mut().unwrap();
+        service.retain(|_, value| !value.is_null());
         project.kitchen("destroy pair-a-p").succeeds();
         project.kitchen("create pair-a-p").succeeds();
         project
