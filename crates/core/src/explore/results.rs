@@ -158,7 +158,7 @@ pub struct Trial {
     pub delay: Option<f64>,
     /// Why it has no result.
     pub undecided: Option<String>,
-    /// What the user's own command for an upgrade has left undone.
+    /// Warnings about services that the user's command for an upgrade has not restarted or removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) omissions: Vec<String>,
     /// How long the check failed, if it was watched and came back.

@@ -13,9 +13,8 @@ use super::isolation::container_name;
 use super::releases::amendments::amend;
 use super::resolved::Resolved;
 use super::secrets::list_candidates;
-use super::stored_file::{read_model, require_file, upgrade_path};
-
 use super::stack::Stack;
+use super::stored_file::{read_model, require_file, upgrade_path};
 
 /// The path at which the guard answers a wrapper's [`Demand`] with a model.
 pub const PATH: &str = "/kitchen/services";
@@ -53,14 +52,12 @@ pub async fn define(stack: &Stack<'_>, demand: &Demand) -> Result<Model> {
             .map(|_| &model.kitchen.replaced_release[..]);
         let mut added = define_others(stack, origin, &demand.services, replaced).await?;
         // In a test, steps start the members.
-        for service in added
-            .services
-            .values_mut()
-            .filter(|_| demand.variables.is_none())
-        {
-            service
-                .depends_on
-                .retain(|name, _| !model.services.contains_key(name));
+        if demand.variables.is_none() {
+            for service in added.services.values_mut() {
+                service
+                    .depends_on
+                    .retain(|name, _| !model.services.contains_key(name));
+            }
         }
         model.add_missing(&added);
     }

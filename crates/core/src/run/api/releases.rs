@@ -119,9 +119,12 @@ fn find_missing_file(command: &str, release: &Path, working_tree: &Path) -> Opti
         let path = working_tree.join(word);
         // A plain word can be the name of a program or of its command, and of a directory by chance.
         let is_path = word.contains('/') || (*index > 0 && path.is_file());
-        let is_output =
-            (*index > 0 && words[index - 1].ends_with('>')) || is_shared_file(working_tree, &path);
-        is_path && !is_output && path.exists() && !release.join(word).exists()
+        let is_output = *index > 0 && words[index - 1].ends_with('>');
+        is_path
+            && !is_output
+            && path.exists()
+            && !release.join(word).exists()
+            && !is_shared_file(working_tree, &path)
     };
     let found = words.iter().enumerate().find(is_missing);
     found.map(|(_, word)| word.clone())

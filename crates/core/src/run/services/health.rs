@@ -3,8 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use banquet_sdk::{Health, NETWORK_OWNER, Services};
-use banquet_system::Gather;
+use banquet_sdk::{Health, Mask, NETWORK_OWNER, Services};
 use banquet_system::tasks::join_all;
 use tokio::time::{Instant, sleep};
 
@@ -45,9 +44,7 @@ pub(crate) async fn learn_secrets(job: &Job<'_>, member: &Member) -> Result<(), 
 }
 
 pub(crate) fn mask_variables(job: &Job<'_>, variables: &serde_json::Value) {
-    let mut gather = Gather::default();
-    gather.tree(variables);
-    job.run.sink.secrets.learn(gather);
+    job.run.sink.secrets.learn_from(variables);
 }
 
 /// Asks the driver for the health of `member`, and records an unexpected exit.

@@ -32,8 +32,11 @@ pub fn check_definitions(
     let has_names = !services.is_empty();
     let wanted = resolve(caller, wanted, &[], has_names)?;
     // An upgrade takes the variables over.
-    let mut unset = redirection.list_changed_variables(caller);
-    unset.retain(|_| !caller.is_upgrade());
+    let unset = if caller.is_upgrade() {
+        Vec::new()
+    } else {
+        redirection.list_changed_variables(caller)
+    };
     let plain = resolve(caller, plain, &unset, true)?;
     let is_known = |name: &String| {
         has_names
