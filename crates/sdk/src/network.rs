@@ -51,6 +51,12 @@ pub trait Network: Send + Sync {
         Ok(())
     }
 
+    /// Whether the machine is a container or sandbox on this workstation, so that a further copy of it costs nothing
+    /// but load. It must not contact a machine.
+    fn is_local(&self, _cx: &Context) -> bool {
+        false
+    }
+
     /// Whether [`Network::start_tap`] works.
     fn has_taps(&self) -> bool {
         false

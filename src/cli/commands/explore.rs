@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_core::config::Problems;
 use banquet_core::explore::{
-    self, Concurrency, Exploration, Options, Settings, Severity, Stack, Update,
+    self, Concurrency, Exploration, Options, Settings, Severity, Update, Workspace,
 };
 use banquet_core::matrix::Cluster;
 use banquet_core::plan::Command;
@@ -37,7 +37,8 @@ const AUTO: &str = "auto";
 pub const EXAMPLES: &str = "\
 Examples:
   kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
-  kitchen explore --check ./smoke --fail-on any --concurrency=auto
+  kitchen explore --check ./smoke --fail-on any
+  kitchen explore --check ./smoke --experiment 'kill db'   runs one experiment
   kitchen explore --write ./order --read ./list-orders     finds lost and doubled work
   kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
   kitchen explore --url http://localhost:8080/orders
@@ -91,13 +92,17 @@ pub struct Explore {
     /// Break only these members or services, separated by commas
     #[arg(long, value_name = "MEMBERS", value_delimiter = ',')]
     only: Vec<String>,
+    /// Run only the experiment NAME, such as `cut web > db`, or those of a fault or variation; repeat it for more
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    experiment: Vec<String>,
     /// Try the variations in another order [default: 1]
     #[arg(long, value_name = "N")]
     seed: Option<u32>,
     /// Run the remaining experiments, and those that passed on other code
     #[arg(long)]
     resume: bool,
-    /// Run N copies side by side, or one for each processor without N; `=auto` follows the load
+    /// Run N copies side by side, or one for each processor without N; `=auto` follows the load [default: auto, if
+    /// the machines are local and the copies do not disturb each other]
     #[arg(short, long, value_name = "N", num_args = 0..=1, require_equals = true, default_missing_value = "9999", value_parser = concurrency)]
     concurrency: Option<Concurrency>,
     /// Run only part N of M of the experiments
@@ -164,27 +169,29 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
     let _lock = lock_project()?;
     run::note_attempt(args.partition);
     let args = &read_separate_auto(args);
-    let (mut stack, tested) = open_stack(args)?;
-    let files = run::report_files(&pace, &stack.report, stack.root())?;
+    let (mut workspace, tested) = open_workspace(args)?;
+    let files = run::report_files(&pace, &workspace.report, workspace.root())?;
     let reports = files.iter().map(|(_, path)| path.clone());
-    stack.own_files.extend(reports);
+    workspace.own_files.extend(reports);
     let mut control = Control::default();
     control.approver =
-        approval::without_asking(&stack.plan(Command::Test)?, &pace, approval::REPEATS)?;
+        approval::without_asking(&workspace.plan(Command::Test)?, &pace, approval::REPEATS)?;
     if !args.yes {
-        confirm(&stack.foreign_members())?;
+        confirm(workspace.foreign_members())?;
     }
     // Reports are made from a record, even if the project keeps none.
-    let temporary = (!stack.report.record).then(tempfile::tempdir).transpose()?;
+    let temporary = (!workspace.report.record)
+        .then(tempfile::tempdir)
+        .transpose()?;
     let store = temporary
         .as_ref()
-        .map_or(stack.root().join(".kitchen"), |it| it.path().into());
+        .map_or(workspace.root().join(".kitchen"), |it| it.path().into());
     let options = Options {
         id: RunId::parse(unique_id()).map_err(|it| CliError::invalid(it.to_string()))?,
         gate: tested.gate,
         records: (
             Runs::new(&store).with_provenance(tested),
-            run::keep(&stack.report),
+            run::keep(&workspace.report),
         ),
         resume: args.resume,
         part: args.partition.map(|it| (it.number, it.of)),
@@ -192,7 +199,7 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
         control,
     };
     let directory = options.records.0.directory().join(options.id.as_str());
-    let results = run_and_show(args, &stack, &options, &directory)?;
+    let results = run_and_show(args, &workspace, &options, &directory)?;
     write_reports(&files, &directory)?;
     Ok(results.cause().map_or(Exit::Success, Exit::from))
 }
@@ -219,7 +226,7 @@ fn lock_project() -> Result<Lock, CliError> {
 }
 
 /// Also returns what it tests, and whether as a gate.
-fn open_stack(args: &Explore) -> Result<(Stack, Provenance), CliError> {
+fn open_workspace(args: &Explore) -> Result<(Workspace, Provenance), CliError> {
     let options = loaded::options(&args.common)?;
     let files = &options.configuration;
     let has_file = files.project.is_some() || loaded::has_usual_file(&files.root);
@@ -247,17 +254,17 @@ fn open_stack(args: &Explore) -> Result<(Stack, Provenance), CliError> {
         ));
     }
     let session = loaded.as_ref().map(|it| &it.session);
-    let stack = Stack::open(options, session, cluster.as_deref(), settings)?;
+    let workspace = Workspace::open(options, session, cluster.as_deref(), settings)?;
     let configuration = session.map(banquet_core::Session::configuration);
-    let mut tested = provenance::observe(stack.root(), configuration, "explore");
+    let mut tested = provenance::observe(workspace.root(), configuration, "explore");
     tested.gate = args.gate || session.is_some_and(|it| it.matrix().gate);
     let only = (!args.only.is_empty())
         .then(|| provenance::for_header(&format!("--only {}", args.only.join(","))));
-    tested.partial.extend(
-        only.into_iter()
-            .chain(args.resume.then(|| "--resume".into())),
-    );
-    Ok((stack, tested))
+    let names = args.experiment.iter();
+    let named = names.map(|name| provenance::for_header(&format!("--experiment {name}")));
+    let resumed = args.resume.then(|| "--resume".into());
+    tested.partial.extend(named.chain(only).chain(resumed));
+    Ok((workspace, tested))
 }
 
 fn choose_cluster(loaded: &Loaded, name: Option<&str>) -> Result<Option<Arc<Cluster>>, CliError> {
@@ -299,6 +306,9 @@ fn override_settings(settings: &mut Settings, args: Explore) {
             .map(String::from)
             .collect();
     }
+    if !args.experiment.is_empty() {
+        settings.experiments = args.experiment;
+    }
     if !args.upgrade_from.is_empty() {
         settings.upgrade_from = args.upgrade_from;
     }
@@ -321,7 +331,7 @@ fn override_settings(settings: &mut Settings, args: Explore) {
     settings.fail_fast |= args.fail_fast;
 }
 
-fn confirm(foreign: &[&str]) -> Result<(), CliError> {
+fn confirm(foreign: &[String]) -> Result<(), CliError> {
     /// A build job can have a terminal at which nobody sits.
     const ANSWER_LIMIT: Duration = Duration::from_secs(300);
 
@@ -353,7 +363,7 @@ fn confirm(foreign: &[&str]) -> Result<(), CliError> {
 
 fn run_and_show(
     args: &Explore,
-    stack: &Stack,
+    workspace: &Workspace,
     options: &Options,
     directory: &Path,
 ) -> Result<Exploration, CliError> {
@@ -369,12 +379,12 @@ fn run_and_show(
             let _ = writeln!(mask::out(), "{text}");
         }
     };
-    let show = |update: Update<'_>| say(&text::describe_update(&update, &program));
+    let show = |update: Update| say(&text::describe_update(&update, &program));
     let runtime = runtime()?;
     // It ends with the runtime.
     runtime.spawn(run::forward_stop_requests(Inbox::new(directory), options.stop.clone()).boxed());
     let results = runtime.block_on_with_signals(
-        Box::pin(explore::explore(stack, options, &show)),
+        Box::pin(explore::explore(workspace, options, &show)),
         &options.stop,
     )?;
     if !results.map.services.is_empty() {

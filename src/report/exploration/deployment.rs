@@ -23,6 +23,7 @@ const QUESTIONS: [(&str, &str); 6] = [
 const FORWARD: &str = "forward";
 const ROLLBACK: &str = "rollback";
 const INTERRUPTION: &str = "interrupted-migration";
+const IDLE: &str = "idle";
 const MIXED: &str = "mixed";
 const REDEPLOY: &str = "redeploy";
 const IN_TURN: &str = "upgrade in turn";
@@ -126,10 +127,9 @@ pub fn explain_rows(results: &Exploration, upgrade: &Upgrade, rows: &[Row<'_>]) 
 /// It leaves out the experiments that cannot apply to the cluster, or after a failure.
 pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>> {
     let list_trials = |fault: &'static str| {
-        results
-            .experiments
-            .iter()
-            .filter(move |trial| trial.fault == fault)
+        let all = results.experiments.iter();
+        let plain = all.filter(move |trial| trial.fault == fault && trial.variation != IDLE);
+        plain.map(|trial| find_failed_twin(results, trial).unwrap_or(trial))
     };
     let mut rows = Vec::new();
     for trial in list_trials("upgrade") {
@@ -154,6 +154,13 @@ pub fn list_rows<'a>(results: &'a Exploration, upgrade: &Upgrade) -> Vec<Row<'a>
         }
     }
     rows
+}
+
+/// The same experiment without requests decides the answer, if it has failed.
+fn find_failed_twin<'a>(results: &'a Exploration, plain: &Trial) -> Option<&'a Trial> {
+    let name = format!("{}, {IDLE}", plain.name);
+    let mut trials = results.experiments.iter();
+    trials.find(|trial| trial.name == name && results.is_safe(trial) != Some(true))
 }
 
 /// The row of an experiment that was planned and has not run. None if it needs one that has failed.

@@ -88,7 +88,7 @@ fn status(results: &Exploration, trial: &Trial) -> TestCaseStatus {
         ))
     } else if let Some(finding) = shown_by(&results.accepted, trial) {
         skipped(&format!("accepted: {}", finding.message))
-    } else if trial.undecided.is_some() {
+    } else if trial.undecided.is_some() || trial.missing_writes > 0 {
         skipped(&describe_trial(trial))
     } else if trial.broken.is_empty() || shown_by(&results.unconfirmed, trial).is_none() {
         // A delay that fails nothing is no reason to skip it.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_core::explore::{
-    Exploration, Finding, ServiceMap, Severity, Trial, list_faults, needs_work,
+    Exploration, Finding, ServiceMap, Severity, Trial, is_optional, list_faults,
 };
 use banquet_core::plan::and_more;
 use banquet_core::verdict::text::count_of;
@@ -14,6 +14,7 @@ ok: the check never failed.
 back in 2s: it passed again 2s after the fault had ended.
 down for 2s: it failed for 2s, and passed again during the fault.
 -: not tried.";
+pub const UNCONFIRMED: &str = "Unconfirmed";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {
@@ -44,7 +45,7 @@ pub fn tables(results: &Exploration) -> impl Iterator<Item = Table<'_>> {
     let tables = [("member", false), ("link", true)].map(|(corner, of_links)| {
         let mut faults = list_faults(of_links);
         faults.retain(|fault| {
-            !needs_work(fault)
+            !is_optional(fault)
                 || results
                     .experiments
                     .iter()
@@ -108,7 +109,7 @@ pub fn shown_by<'a>(findings: &'a [Finding], trial: &Trial) -> Option<&'a Findin
 pub fn grade(results: &Exploration, trial: &Trial) -> Grade {
     if shown_by(&results.findings, trial).is_some() {
         Grade::Finding
-    } else if !trial.broken.is_empty() || trial.undecided.is_some() {
+    } else if !trial.broken.is_empty() || trial.undecided.is_some() || trial.missing_writes > 0 {
         Grade::Tolerated
     } else {
         Grade::Passed
@@ -126,6 +127,9 @@ fn describe_cell(results: &Exploration, trial: &Trial) -> String {
     }
     match (trial.outage, trial.recovery) {
         _ if trial.undecided.is_some() => "no result".into(),
+        _ if trial.missing_writes > 0 => {
+            format!("lacks {}", count_of(trial.missing_writes, "write"))
+        }
         _ if trial.points.is_some() => "ok".into(),
         (Some(_), _) if !trial.noticed => "ok".into(),
         (Some(outage), _) if trial.survived == Some(true) => format!("down for {outage:.1}s"),
@@ -147,6 +151,12 @@ pub fn describe_trial(trial: &Trial) -> String {
     }
     match (trial.outage, trial.recovery) {
         _ if !trial.broken.is_empty() => describe_symptoms(trial),
+        _ if trial.missing_writes > 0 => {
+            format!(
+                "`read` lacks {} so far",
+                count_of(trial.missing_writes, "write")
+            )
+        }
         _ if let Some(points) = trial.points => format!("ok at {}", count_of(points, "message")),
         (Some(_), _) if !trial.noticed => "ok".into(),
         (Some(outage), _) if trial.survived == Some(true) => {
@@ -239,7 +249,7 @@ pub fn group_findings(results: &Exploration) -> impl Iterator<Item = (&'static s
         .filter(|finding| finding.severity() == Severity::Damage || finding.doubt.is_some());
     failing
         .chain(accepted)
-        .chain(unconfirmed.map(|finding| ("Unconfirmed", finding)))
+        .chain(unconfirmed.map(|finding| (UNCONFIRMED, finding)))
 }
 
 pub fn describe_severity(finding: &Finding) -> &'static str {

@@ -23,7 +23,7 @@ const SCREEN: usize = 39;
 /// The most log lines of a finding in that digest.
 const DIGESTED_LOGS: usize = 3;
 
-pub fn describe_update(update: &Update<'_>, program: &str) -> String {
+pub fn describe_update(update: &Update, program: &str) -> String {
     match update {
         Update::Phase(text) => block(HEADING, text, []),
         Update::Note(text) => block("", text, []),
@@ -32,7 +32,7 @@ pub fn describe_update(update: &Update<'_>, program: &str) -> String {
                 + "\n"
                 + &block(HEADING, "Experiments", [])
         }
-        Update::Tried { trial, done, total } => block(
+        Update::Tried(trial, done, total) => block(
             "",
             &format!(
                 "[{done}/{total}] {}: {}",
@@ -40,6 +40,12 @@ pub fn describe_update(update: &Update<'_>, program: &str) -> String {
                 table::describe_trial(trial)
             ),
             [],
+        ),
+        Update::Suspected(finding) => block(WARNING, &title("Suspicion", finding), []),
+        Update::Reduced(finding) => block(
+            "",
+            &format!("A simpler test shows it too: {}", finding.message),
+            [finding.reproduce_command(program)],
         ),
         // The summary has the finding itself.
         Update::Found(finding) => block(
@@ -93,8 +99,10 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         blocks.push(block(HEADING, "Delays", lines));
     }
     for (kind, finding) in table::group_findings(results).skip(results.findings.len()) {
-        let command = finding.reproduce_command(program);
-        blocks.push(block(WARNING, &title(kind, finding), [command]));
+        let doubts = finding.hint.lines().filter(|_| kind == table::UNCONFIRMED);
+        let lines = doubts.map(String::from);
+        let lines = lines.chain([finding.reproduce_command(program)]);
+        blocks.push(block(WARNING, &title(kind, finding), lines));
     }
     blocks.extend(results.warnings.iter().map(|it| {
         block(
@@ -177,11 +185,13 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
         format!("Severity:  {}", table::describe_severity(finding)),
         format!("Shown by:  {}", table::list(&experiments)),
         format!("Reproduce: {}", finding.reproduce_command(program)),
-        format!(
-            "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
-            finding.accept
-        ),
     ]);
+    let runs = finding.describe_runs();
+    lines.extend(runs.map(|runs| format!("           It has {runs}.")));
+    lines.push(format!(
+        "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
+        finding.accept
+    ));
     lines
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_core::config::Problems;
 use banquet_core::event::Failure;
-use banquet_core::explore::{Exploration, Options, Settings, Stack, explore};
+use banquet_core::explore::{Exploration, Options, Settings, Workspace, explore};
 use banquet_core::record::Keep;
 use banquet_core::state::unique_id;
 use banquet_core::{Session, SessionOptions};
@@ -19,7 +19,7 @@ pub async fn run(
     let (session, mut problems) = (Session::open(project.clone()).unwrap(), Problems::default());
     let settings = Settings::read(session.configuration(), &mut problems);
     problems.finish(true).unwrap();
-    let stack = Stack::open(
+    let workspace = Workspace::open(
         project,
         Some(&session),
         Some(&session.matrix().clusters[0]),
@@ -43,6 +43,6 @@ pub async fn run(
         stop: Default::default(),
     };
     change(&mut options);
-    let work = cleanup::complete(Box::pin(explore(&stack, &options, &|_| {})));
+    let work = cleanup::complete(Box::pin(explore(&workspace, &options, &|_| {})));
     tokio::time::timeout(DEADLINE, work).await.unwrap()
 }

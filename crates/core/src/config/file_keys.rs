@@ -141,10 +141,12 @@ const EXPLORE: &[Key] = keys! {
     fail_fast: Flag, default "false";
     /// The members and services that get faults.
     only: NAMES, default "all";
+    /// The experiments to run: their names, faults such as `kill`, or variations such as `failover`.
+    experiments: NAMES, default "all";
     /// Decides the order of the variations.
     seed: Count, default "1";
     /// The number of copies that run side by side. With `auto`, it follows the load, and each copy has the host ports for itself.
-    concurrency: Either(&[Type::Count, Word("auto")]), default "1";
+    concurrency: Either(&[Type::Count, Word("auto")]), default "`auto` for local containers and sandboxes whose copies do not disturb each other, and otherwise 1";
     /// The members that the check asks directly.
     entrance: NAMES, default "measured";
     /// Members that stand in for each other, by a name for each group.

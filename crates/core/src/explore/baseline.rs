@@ -6,22 +6,19 @@ use banquet_sdk::Status;
 use banquet_sdk::wording::time;
 use tokio::time::Instant;
 
-use super::experiments::script::Phase;
-use super::experiments::writer::{PORT_WAIT, Writer};
-use super::findings::contract::{find_stalled_read, refuse_commands, refuse_page};
-use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab, Observation};
-use super::lab::output::Shapes;
-use super::rules::list_crashed;
-use super::shared::Shared;
-use super::topology::Topology;
+use super::findings::contract::{describe_page, refuse_commands};
+use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab};
+use super::lab::journal::Journal;
+use super::scripts::writer::{PORT_WAIT, Writer};
+use super::search::state::Baseline;
 use crate::event::{Cause, Failure};
+use crate::explore::model::{Line, Observation, Phase, Topology, Trace};
+use crate::explore::rules::list_crashed;
 use crate::timeline::Observed;
 
 /// The check must pass so often, and for so long.
 const RUNS: u32 = 10;
 const LENGTH: Duration = Duration::from_secs(3);
-/// A slower check runs fewer times.
-const SLOW_CHECK: Duration = Duration::from_secs(3);
 /// The time for which the check must pass on new machines, if it has passed too early once.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
 
@@ -30,51 +27,79 @@ const TIMED_WRITES: u32 = 12;
 const MAX_TIMED_WRITES: u32 = 80;
 const TIMING_BUDGET: Duration = Duration::from_secs(12);
 
-pub(super) struct Baseline<'a> {
-    pub writer: Writer<'a>,
-    pub topology: Topology,
-    pub usual_lines: Shapes,
-}
-
+/// Also returns each member that has addressed a server outside of the cluster, with the port.
 pub(super) async fn measure<'a>(
-    shared: &Shared<'a>,
+    journal: &Journal<'a>,
     lab: &Lab<'_>,
-) -> Result<Baseline<'a>, Failure> {
-    let stack = shared.stack;
-    let mut writer = Writer::new(stack);
-    let began = Instant::now();
-    let mut runs = start_cluster(shared, lab, &mut writer).await?;
-    writer.setup_time = began.elapsed();
+) -> Result<(Baseline<'a>, Option<(String, u16)>), Failure> {
+    let stack = &journal.workspace.stack;
+    let mut baseline = Baseline::new(Writer::new(stack));
+    let (writer, topology) = (&mut baseline.writer, &mut baseline.topology);
+    let mut runs = start_cluster(journal, lab, writer).await?;
     writer.usual_check = runs.last().map_or(Duration::ZERO, slowest_check);
-    refuse_redirects(shared, lab, &mut writer).await?;
-    let seen = repeat_check(shared, lab, &mut writer).await?;
+    refuse_redirects(journal, lab, writer).await?;
+    let seen = repeat_check(journal, lab, writer).await?;
     writer.usual_check = slowest_check(&seen);
-    shared.note(match seen.trace.repetitions(Phase::Health) {
+    journal.note(match seen.trace.repetitions(Phase::Health) {
         Some(checks) => format!("The check passed {} times in a row, each within {}.", checks.runs, time(writer.usual_check)),
         None => "There is no check, so only health checks and ports are asked. That proves little: add `--check` or `--url`.".into(),
     });
-    let mut topology = Topology::from_baseline(stack, &seen.trace);
-    for run in &runs {
-        topology.learn(&run.trace);
-    }
+    *topology = Topology::from_baseline(stack, &seen.trace);
+    runs.iter().for_each(|run| topology.learn(&run.trace));
     if stack.check.is_some() && !topology.is_reached && stack.settings.from.is_none() {
-        require_dependence(lab, &writer, &topology).await?;
+        require_dependence(lab, writer, topology).await?;
     }
+    if let Some((_, report)) = runs.iter().find_map(|run| run.trace.work_reports().next()) {
+        baseline.first_lengths.clone_from(&report.most_lines);
+    }
+    let setups = runs.len();
     runs.push(seen);
     if stack.work.is_some() {
-        let seen = time_writes(lab, &mut writer, TIMED_WRITES).await?;
+        let seen = time_writes(lab, writer, TIMED_WRITES).await?;
+        writer.write_messages = count_write_messages(lab, writer, &seen.trace).await;
         topology.learn(&seen.trace);
         runs.push(seen);
         let count = TIMING_BUDGET.div_duration_f64(writer.piece_time) as u32;
         if count >= 2 * TIMED_WRITES && !stack.is_upgrade() {
-            runs.push(time_writes(lab, &mut writer, count.min(MAX_TIMED_WRITES)).await?);
+            runs.push(time_writes(lab, writer, count.min(MAX_TIMED_WRITES)).await?);
         }
     }
     let usual_lines = runs.iter().flat_map(|run| run.output.shapes_before_fault());
-    Ok(Baseline {
-        usual_lines: usual_lines.cloned().collect(),
-        writer,
-        topology,
+    baseline.usual_lines.extend(usual_lines.cloned());
+    // The setup may download packages.
+    let outside = runs[setups..].iter().find_map(|run| {
+        let (instance, port) = run
+            .trace
+            .list_traffic()
+            .find_map(|own| own.outside.first())?;
+        Some((run.trace.suite(instance)?.into(), *port))
+    });
+    Ok((baseline, outside))
+}
+
+impl Lab<'_> {
+    /// Runs `lines` on machines that are set up.
+    pub(super) async fn continue_with(
+        &self,
+        name: &str,
+        writer: &Writer<'_>,
+        lines: &[Line],
+    ) -> Result<Observation, Failure> {
+        let setup = writer.setup();
+        self.run(name, writer.stack, Some(&setup), lines).await
+    }
+}
+
+/// The messages of one `write`. The `workload` has also run `read`, which is therefore measured by itself.
+async fn count_write_messages(lab: &Lab<'_>, writer: &Writer<'_>, workload: &Trace) -> u64 {
+    let reads = lab
+        .continue_with("reads", writer, &[writer.read_once()])
+        .await;
+    let read_messages = reads.map_or(0, |seen| seen.trace.count_requests(Phase::Control));
+    let all = workload.count_requests(Phase::Control);
+    workload.work_reports().next().map_or(0, |(_, report)| {
+        let own = all.saturating_sub(read_messages * report.reads as u64);
+        own.div_ceil(report.written.max(1) as u64)
     })
 }
 
@@ -85,42 +110,33 @@ async fn time_writes(
     count: u32,
 ) -> Result<Observation, Failure> {
     let lines = [writer.work_control(count as usize)];
-    let seen = require_pass(lab.run_lines(writer, "writes", &lines).await?, writer, &[])?;
+    let seen = lab.continue_with("writes", writer, &lines).await?;
+    let seen = require_pass(seen, writer, &[])?;
     writer.piece_time = seen.trace.time_of(Phase::Control) / count;
     Ok(seen)
 }
 
-/// Replaces the machines by those of the old release. Returns the writer for clusters that start there.
+/// Replaces the machines by those of the old release. The writer of `baseline` then starts clusters there.
 pub(super) async fn start_old_release<'a>(
-    shared: &Shared<'a>,
+    journal: &Journal<'a>,
     lab: &Lab<'_>,
     baseline: &mut Baseline<'a>,
-) -> Result<Writer<'a>, Failure> {
-    let stack = shared.stack.old();
-    let is_strict = baseline.writer.check == shared.stack.strict_check.as_ref();
-    let mut writer = Writer {
-        stack,
-        check: if is_strict {
-            baseline.writer.check
-        } else {
-            stack.check.as_ref()
-        },
-        ..baseline.writer
-    };
-    let began = Instant::now();
-    let runs = start_cluster(shared, lab, &mut writer).await.map_err(|failure| {
-        if failure.cause == Cause::Interrupted {
-            return failure;
-        }
-        failure.hint(
-            "The old release builds its own images, and runs its own `--prepare` and check. If it no longer builds, \
-             name its published image, as in `--upgrade-from TAG=1.4`. To run a script of the working tree, give its absolute path.",
-        )
+) -> Result<(), Failure> {
+    let writer = &mut baseline.writer;
+    let new = writer.stack;
+    writer.stack = journal.workspace.stack.old();
+    if writer.check != new.strict_check.as_ref() {
+        writer.check = writer.stack.check.as_ref();
+    }
+    let runs = start_cluster(journal, lab, writer).await.map_err(|failure| {
+        let hint = "The old release builds its own images, and runs its own `--prepare` and check. If it no longer builds, \
+             name its published image, as in `--upgrade-from TAG=1.4`. To run a script of the working tree, give its absolute path.";
+        let is_broken = failure.cause != Cause::Interrupted;
+        failure.with_hints(is_broken.then_some(hint))
     })?;
-    writer.setup_time = writer.setup_time.max(began.elapsed());
     let usual_lines = runs.iter().flat_map(|run| run.output.shapes_before_fault());
     baseline.usual_lines.extend(usual_lines.cloned());
-    Ok(writer)
+    Ok(())
 }
 
 fn slowest_check(seen: &Observation) -> Duration {
@@ -130,50 +146,42 @@ fn slowest_check(seen: &Observation) -> Duration {
 
 /// The first start tells how long later ones must wait for their ports.
 async fn start_cluster(
-    shared: &Shared<'_>,
+    journal: &Journal<'_>,
     lab: &Lab<'_>,
     writer: &mut Writer<'_>,
 ) -> Result<Vec<Observation>, Failure> {
+    let (stack, started) = (writer.stack, Instant::now());
     let mut setup = writer.setup();
     // If `write` and `read` are the check, test them first. A mistake would otherwise show only after `start_timeout`.
-    let position = setup.len() - usize::from(writer.stack.is_checked_by_work());
+    let position = setup.len() - usize::from(stack.is_checked_by_work());
     setup.insert(position, writer.work_control(1));
     let (wait, rest) = setup.split_at(usize::from(writer.wait_for_first_start().is_some()));
-    if wait.is_empty() {
-        let seen = lab
-            .run(FIRST_SETUP, lab.prepare(writer, None, rest)?)
-            .await?;
-        return Ok(vec![require_pass(seen, writer, &[])?]);
-    }
-    let seen = lab
-        .run(FIRST_SETUP, lab.prepare(writer, None, wait)?)
-        .await?;
+    let first = if wait.is_empty() { rest } else { wait };
+    let seen = lab.run(FIRST_SETUP, stack, None, first).await?;
     let mut runs = vec![require_pass(seen, writer, &[])?];
     let began = Instant::now();
-    let limit = shared.stack.settings.start_timeout();
+    let limit = stack.settings.start_timeout();
     while let Some(member) = runs.last().and_then(|seen| find_starting(seen, writer)) {
+        let length = time(limit);
         if began.elapsed() + PORT_WAIT / 2 >= limit {
-            shared.note(format!("{member} has opened no port in {}. If it needs more time, raise `start_timeout` of `explore`.", time(limit)));
+            journal.note(format!("{member} has opened no port in {length}. If it needs more time, raise `start_timeout` of `explore`."));
             writer.port_wait = PORT_WAIT;
             break;
-        }
-        if runs.len() == 1 {
-            shared.note(format!(
-                "Waiting up to {} for {member} to open a port.",
-                time(limit)
+        } else if runs.len() == 1 {
+            journal.note(format!(
+                "Waiting up to {length} for {member} to open a port."
             ));
         }
-        let seen = lab
-            .run("first start", lab.prepare(writer, Some(&[]), wait)?)
-            .await?;
+        let seen = lab.run("first start", stack, Some(&[]), wait).await?;
         runs.push(require_pass(seen, writer, &runs)?);
         // The wait gives up after half of its time, and the next start may take twice as long.
         writer.port_wait = 4 * (PORT_WAIT / 2 + Duration::from_secs(began.elapsed().as_secs()));
     }
-    let seen = lab
-        .run(FIRST_CHECK, lab.prepare(writer, Some(wait), rest)?)
-        .await?;
-    runs.push(require_pass(seen, writer, &runs)?);
+    if !wait.is_empty() {
+        let seen = lab.run(FIRST_CHECK, stack, Some(wait), rest).await?;
+        runs.push(require_pass(seen, writer, &runs)?);
+    }
+    writer.setup_time = writer.setup_time.max(started.elapsed());
     Ok(runs)
 }
 
@@ -186,10 +194,8 @@ fn find_starting(seen: &Observation, writer: &Writer<'_>) -> Option<String> {
     let states = seen.trace.last_states();
     let mut members = writer.stack.outline.members();
     let (_, member) = members.find(|(service, member)| {
-        let is_published = service
-            .ports
-            .iter()
-            .any(|port| port.host_ports.is_some() && !port.is_udp);
+        let mut ports = service.ports.iter();
+        let is_published = ports.any(|port| port.host_ports.is_some() && !port.is_udp);
         let is_silent = states.get(member).is_some_and(|state| {
             let ports = state.ports.as_ref();
             state.status == Status::Running
@@ -202,56 +208,46 @@ fn find_starting(seen: &Observation, writer: &Writer<'_>) -> Option<String> {
 
 /// An application that has lost its data often redirects to its installer.
 async fn refuse_redirects<'a>(
-    shared: &Shared<'a>,
+    journal: &Journal<'a>,
     lab: &Lab<'_>,
     writer: &mut Writer<'a>,
 ) -> Result<(), Failure> {
-    let Some(check) = &shared.stack.strict_check else {
-        return Ok(());
-    };
-    let strict = Writer {
-        check: Some(check),
-        ..*writer
-    };
-    let seen = lab
-        .run_lines(&strict, "redirects", &strict.checks(1, None))
-        .await?;
-    if seen.trace.failure().is_none() {
-        *writer = strict;
-    } else {
-        shared.note("The URL redirects, so every redirect passes, also one to an installer. The page that it leads to is a better check.");
+    if let Some(strict) = &journal.workspace.stack.strict_check {
+        let plain = writer.check.replace(strict);
+        let lines = writer.checks(1, Duration::ZERO);
+        let seen = lab.continue_with("redirects", writer, &lines).await?;
+        if seen.trace.failure().is_some() {
+            writer.check = plain;
+            journal.note("The URL redirects, so every redirect passes, also one to an installer. The page that it leads to is a better check.");
+        }
     }
     Ok(())
 }
 
 /// A proxy can pass the first checks before it has asked its servers, so one failure gets another chance.
 async fn repeat_check(
-    shared: &Shared<'_>,
+    journal: &Journal<'_>,
     lab: &Lab<'_>,
     writer: &mut Writer<'_>,
 ) -> Result<Observation, Failure> {
-    let count = if writer.usual_check > SLOW_CHECK {
-        RUNS.div_ceil(3)
-    } else {
-        RUNS
-    };
-    let lines = writer.checks(count, Some(LENGTH));
-    let seen = lab.run_lines(writer, "baseline", &lines).await?;
+    let count = writer.steps().count_runs(RUNS);
+    let lines = writer.checks(count, LENGTH);
+    let seen = lab.continue_with("baseline", writer, &lines).await?;
     let checks = seen.trace.repetitions(Phase::Health);
     if checks.is_none_or(|checks| checks.passed || checks.has_hung) {
         return require_pass(seen, writer, &[]);
     }
-    shared.note(format!(
-        "The check has failed after it passed, so new machines must pass it for {}.",
-        time(SETTLING_TIME)
+    let length = time(SETTLING_TIME);
+    journal.note(format!(
+        "The check has failed after it passed, so new machines must pass it for {length}."
     ));
-    writer.settling_time = Some(SETTLING_TIME);
+    writer.settling_time = SETTLING_TIME;
     let failure = explain_failure(&seen, writer, &[], true);
     let lines = [writer.first_checks(), lines].concat();
-    let seen = lab.run_lines(writer, "baseline", &lines).await?;
-    let is_flaky = seen.trace.entries.iter().any(
-        |entry| matches!(&entry.observed, Observed::Repetitions(checks) if checks.relapses > 0),
-    );
+    let seen = lab.continue_with("baseline", writer, &lines).await?;
+    let has_relapse =
+        |own: &Observed| matches!(own, Observed::Repetitions(all) if all.relapses > 0);
+    let is_flaky = seen.trace.list_observed().any(has_relapse);
     match failure {
         Some(failure) if is_flaky || seen.trace.failure().is_some() => Err(failure),
         _ => Ok(seen),
@@ -266,11 +262,14 @@ async fn require_dependence(
 ) -> Result<(), Failure> {
     let services = topology.map(writer.stack).services.into_iter();
     let members: Vec<String> = services.flat_map(|service| service.members).collect();
-    // If the driver cannot pause, such a check ends as a weak pass.
-    let Ok(test) = lab.prepare(writer, Some(&writer.setup()), &writer.blackout(&members)) else {
-        return Ok(());
+    let seen = match lab
+        .continue_with("pause all", writer, &writer.blackout(members))
+        .await
+    {
+        // If the driver cannot pause, such a check ends as a weak pass.
+        Err(failure) if failure.cause == Cause::Config => return Ok(()),
+        result => result?,
     };
-    let seen = lab.run("pause all", test).await?;
     let checks = seen.trace.repetitions(Phase::Watch);
     if checks.is_none_or(|checks| checks.failures > 0) {
         return Ok(());
@@ -297,60 +296,47 @@ fn explain_failure(
 ) -> Option<Failure> {
     let trace = &seen.trace;
     let failure = trace.failure()?;
+    let has_crash = !list_crashed(trace).is_empty();
     let has_worked = !writer.setup_time.is_zero() && writer.stack.release.is_none();
-    if has_worked && let Some((_, lines)) = find_stalled_read(trace) {
-        return Some(refuse_page(lines));
+    if has_worked && let Some((_, lines)) = trace.find_stalled_read() {
+        return Some(refuse_commands(&describe_page(lines)));
     }
-    if let Some(problem) = trace.work_problem()
-        && list_crashed(trace).is_empty()
-    {
+    if let Some(problem) = trace.work_problem().filter(|_| !has_crash) {
         return Some(refuse_commands(problem));
     }
-    let settings = &writer.stack.settings;
     let runs = [seen].into_iter().chain(earlier.iter().rev());
     let output = runs.flat_map(|run| run.output.quote_setup());
-    let output: Vec<String> = output.map(|line| format!("  {line}")).collect();
-    let (summary, detail, advice) = match trace.repetitions(Phase::Health).filter(|checks| !checks.passed) {
-        Some(checks) if checks.has_hung => (
-            "the check hangs without any fault",
-            format!("It had no result after {}.", time(settings.check_timeout())),
-            "If it needs more time, raise `--check-timeout`.".into(),
-        ),
+    let mut output: Vec<String> = output.map(|line| format!("  {line}")).collect();
+    output.retain(|line| !failure.hints.contains(line));
+    let is_of_check = failure.cause == Cause::Verify;
+    let mut detail = failure.message.clone();
+    let (summary, advice) = match trace.repetitions(Phase::Health).filter(|checks| !checks.passed) {
+        Some(checks) if checks.has_hung => {
+            detail = format!("It had no result after {}.", time(writer.stack.settings.check_timeout()));
+            ("the check hangs without any fault", "If it needs more time, raise `--check-timeout`.".into())
+        }
         Some(checks) if has_passed_before || checks.failures < checks.runs => (
             "the check is flaky without any fault: it has passed, and then failed",
-            failure.message.clone(),
             if writer.stack.is_checked_by_work() {
                 "Each `--write` must succeed while nothing is broken.".into()
             } else {
                 "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.".into()
             },
         ),
-        Some(_) => ("the check always fails, even without a fault", failure.message.clone(), advise_on_first_check(writer)),
-        None if trace.last_phase() == Phase::Health
-            && writer.check.is_some()
-            && list_crashed(trace).is_empty()
-            && failure.cause == Cause::Verify =>
-        {
-            (
-                "the check could not run",
-                failure.message.clone(),
-                "It is a command for a shell. Write a script of the project as `./NAME`, quote a name with spaces, and make it executable.".into(),
-            )
-        }
+        Some(_) => ("the check always fails, even without a fault", advise_on_first_check(writer)),
+        None if trace.last_phase() == Phase::Health && writer.check.is_some() && !has_crash && is_of_check => (
+            "the check could not run",
+            "It is a command for a shell. Write a script of the project as `./NAME`, quote a name with spaces, and make it executable.".into(),
+        ),
         None => return Some(explain_setup(seen, failure.clone(), output)),
     };
-    let cause = if failure.cause == Cause::Verify {
+    let cause = if is_of_check {
         Cause::Config
     } else {
         failure.cause
     };
     // The failure has the last lines of the check, and what has changed in the cluster.
-    let mut hints = [vec![detail, advice], failure.hints.clone()].concat();
-    hints.extend(
-        output
-            .into_iter()
-            .filter(|line| !failure.hints.contains(line)),
-    );
+    let hints = [vec![detail, advice], failure.hints.clone(), output].concat();
     Some(Failure::new(cause, summary).with_hints(hints))
 }
 
@@ -358,11 +344,7 @@ fn advise_on_first_check(writer: &Writer<'_>) -> String {
     let mut advice = "It must exit with 0 on a new cluster. Compare its port with the file, and store its data with \
                       `--prepare`. If the first start needs more time, raise `start_timeout` of `explore` in kitchen.yml."
         .to_owned();
-    let ports: Vec<String> = writer
-        .stack
-        .host_ports()
-        .map(|port| port.to_string())
-        .collect();
+    let ports = Vec::from_iter(writer.stack.host_ports().map(|port| port.to_string()));
     if !ports.is_empty() {
         advice += &format!("\nThe host ports of the file are: {}.", ports.join(", "));
     }
@@ -370,7 +352,7 @@ fn advise_on_first_check(writer: &Writer<'_>) -> String {
 }
 
 fn explain_setup(seen: &Observation, mut failure: Failure, mut output: Vec<String>) -> Failure {
-    output.retain(|line| !failure.hints.contains(line) && !failure.quotes(line));
+    output.retain(|line| !failure.quotes(line));
     if !output.is_empty() {
         failure.hints = [vec!["From the logs:".into()], output, failure.hints].concat();
     }

@@ -6,12 +6,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::releases::Release;
+use banquet_stack::compose::hash_known_inputs;
 use banquet_stack::release::{Code, CodeReader};
 use banquet_system::os;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::stack::Stack;
+use super::lab::workspace::{Workspace, find_compose_project};
 
 /// Relative to the project.
 const FILE: &str = ".kitchen/explore/code.json";
@@ -27,8 +28,8 @@ pub(super) struct CodeVersion {
 
 impl CodeVersion {
     /// Reads the project as it is now. Returns `None` if it has too many files to tell code from data.
-    pub fn read(stack: &Stack, run: &str) -> Option<Self> {
-        let files = list_files(stack, &Release::working_tree(stack.root()));
+    pub fn read(workspace: &Workspace, run: &str) -> Option<Self> {
+        let files = list_files(workspace, &Release::working_tree(workspace.root()));
         if files.is_empty() {
             return None;
         }
@@ -38,29 +39,31 @@ impl CodeVersion {
             outputs: BTreeSet::new(),
         };
         version.add_files("", &files);
-        let old = stack.old().release.as_ref().map(|old| &old.release);
-        if let Some(old) = old.filter(|old| old.root != stack.root()) {
-            version.add_files("the old ", &list_files(stack, old));
+        let old = workspace.stack.old().release.as_ref();
+        if let Some(old) = old.filter(|old| old.root != workspace.root()) {
+            version.add_files("the old ", &list_files(workspace, old));
         }
         // Templates and Compose also read variables, and files that git ignores.
         let digests = &mut version.digests;
-        digests.insert("the kitchen file".into(), hash_configuration(stack));
-        if let Some(digest) = stack.hash_compose_inputs() {
+        digests.insert("the kitchen file".into(), hash_configuration(workspace));
+        if let Some((_, project)) = find_compose_project(&workspace.stack.cluster) {
+            let digest = hash_known_inputs(&project, workspace.root());
             digests.insert("the Compose project".into(), digest);
         }
-        version.add_own_files(stack, &files);
+        version.add_own_files(workspace, &files);
         Some(version)
     }
 
     /// The code of the exploration `run`, if that is known.
-    pub fn load(stack: &Stack, run: &str) -> Option<Self> {
-        let json = fs::read(stack.root().join(FILE)).ok()?;
+    pub fn load(workspace: &Workspace, run: &str) -> Option<Self> {
+        let json = fs::read(workspace.root().join(FILE)).ok()?;
         let version: Self = serde_json::from_slice(&json).ok()?;
         (version.run == run).then_some(version)
     }
 
-    pub fn store(&self, stack: &Stack) -> io::Result<()> {
-        stack.template.write(FILE, &serde_json::to_string(self)?)
+    pub fn store(&self, workspace: &Workspace) -> io::Result<()> {
+        let json = serde_json::to_string(self)?;
+        workspace.site.template.write(FILE, &json)
     }
 
     /// Takes the outputs of `earlier`, and returns the names of all else that has changed since.
@@ -74,9 +77,9 @@ impl CodeVersion {
     }
 
     /// Call it at the end of the run. Untracked files that have got their first content since its start are outputs.
-    pub fn add_outputs(&mut self, stack: &Stack) {
+    pub fn add_outputs(&mut self, workspace: &Workspace) {
         let empty = hash_bytes(b"");
-        for (name, file) in list_files(stack, &Release::working_tree(stack.root())) {
+        for (name, file) in list_files(workspace, &Release::working_tree(workspace.root())) {
             let is_new = match self.digests.get(&name) {
                 Some(digest) => *digest == empty && hash_file(&file.path) != empty,
                 None => true,
@@ -95,12 +98,12 @@ impl CodeVersion {
     }
 
     /// A report does not exist yet, so its name must come from its path.
-    fn add_own_files(&mut self, stack: &Stack, files: &Code) {
+    fn add_own_files(&mut self, workspace: &Workspace, files: &Code) {
         let top = files.first_key_value().and_then(|(name, file)| {
             let depth = name.split('/').count();
             file.path.ancestors().nth(depth)
         });
-        for path in stack.own_files.iter().filter_map(|path| resolve(path)) {
+        for path in workspace.own_files.iter().filter_map(|path| resolve(path)) {
             if let Some(inner) = top.and_then(|top| path.strip_prefix(top).ok()) {
                 let parts: Vec<_> = inner.iter().map(|part| part.to_string_lossy()).collect();
                 self.outputs.insert(parts.join("/"));
@@ -109,8 +112,8 @@ impl CodeVersion {
     }
 }
 
-fn list_files(stack: &Stack, release: &Release) -> Code {
-    CodeReader::new(stack.root(), [release]).list_tree(release)
+fn list_files(workspace: &Workspace, release: &Release) -> Code {
+    CodeReader::new(workspace.root(), [release]).list_tree(release)
 }
 
 /// Without symbolic links in its directories.
@@ -124,12 +127,12 @@ fn resolve(path: &Path) -> Option<PathBuf> {
 }
 
 /// `resume` compares the key `explore`, most of which may change.
-fn hash_configuration(stack: &Stack) -> String {
-    let tree = stack.session.configuration().tree.iter();
+fn hash_configuration(workspace: &Workspace) -> String {
+    let tree = workspace.site.session.configuration().tree.iter();
     let entries = tree.filter(|(key, _)| *key != "explore");
     let entries = entries.map(|(key, entry)| (key.clone(), entry.node.to_json()));
     let text = Value::Object(entries.collect()).to_string();
-    hash_bytes(stack.session.secrets().mask(&text).as_bytes())
+    hash_bytes(workspace.secrets().mask(&text).as_bytes())
 }
 
 /// A file that cannot be read has the digest of its error.

@@ -1,261 +1,257 @@
-//! Decides which copies of the cluster take part, and starts their machines.
+//! Decides how many copies of the cluster may take part. Without `--concurrency`, it first shows that they do not
+//! disturb each other.
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashSet;
-use std::convert::Infallible;
-use std::time::Duration;
+use std::fs::{File, Metadata};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
-use banquet_sdk::wording::time;
+use banquet_system::files::walk;
+use banquet_system::os;
 use banquet_system::process::check_redirection;
 use futures::future::join_all;
-use tokio::sync::Notify;
-use tokio::time::Instant;
 
-use super::experiments::writer::Writer;
-use super::lab::capacity::{Capacity, Reading, SAMPLE_TIME, guess_copies};
-use super::lab::copy::{Condition, Lab};
-use super::settings::Concurrency;
-use super::shared::Shared;
+use super::lab::capacity::{Capacity, Reading, guess_copies};
+use super::lab::copy::Lab;
+use super::lab::journal::Journal;
+use super::lab::workspace::Workspace;
+use super::scripts::writer::Writer;
+use super::search::copy::Condition;
 use crate::event::{Cause, Failure};
+use crate::explore::model::{Concurrency, Observation};
 
 const MAX_FIXED_COPIES: usize = 32;
-/// New machines get so many attempts, if the copy has worked before.
-const ATTEMPTS: usize = 3;
-/// If the load has allowed no second copy in this time, the user is told.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Two copies run the check and so many writes side by side, for at least this time.
+const JOINT_TIME: Duration = Duration::from_secs(2);
+const JOINT_WRITES: usize = 6;
+/// The search for files that the commands write looks at so many entries, and compares so many bytes of each.
+const MAX_ENTRIES: usize = 200_000;
+const COMPARED_BYTES: u64 = 1 << 20;
+const ALLOW: &str = "If that does no harm, use `--concurrency=auto`";
 
-pub(super) struct Copies<'a> {
-    shared: &'a Shared<'a>,
-    /// The copies with lower numbers may work now.
-    allowed: Cell<usize>,
-    /// No more can ever work.
-    limit: Cell<usize>,
+pub(super) struct Copies {
+    /// Of each copy that may take part.
+    pub conditions: Vec<Condition>,
+    /// Set if the number of busy copies follows the load.
+    pub capacity: Option<Capacity>,
     /// The counters of the workstation before the first copy started.
     empty: Option<Reading>,
-    capacity: RefCell<Option<Capacity>>,
-    /// The copies whose setup has passed with today's ports.
-    tried: RefCell<HashSet<usize>>,
-    /// The copies that take no part any more.
-    retired: RefCell<HashSet<usize>>,
+    started: SystemTime,
 }
 
-impl<'a> Copies<'a> {
+impl Copies {
     /// Call it before the first copy starts.
-    pub fn new(shared: &'a Shared<'a>) -> Self {
-        let concurrency = shared.stack.settings.concurrency();
-        let mut limit = match concurrency {
-            Concurrency::Fixed(count) => count.clamp(1, MAX_FIXED_COPIES),
-            Concurrency::Auto => MAX_FIXED_COPIES,
+    pub fn new(journal: &Journal<'_>) -> Self {
+        let count = match journal.workspace.stack.settings.concurrency {
+            Some(Concurrency::Fixed(count)) => count.clamp(1, MAX_FIXED_COPIES),
+            Some(Concurrency::Auto) | None => MAX_FIXED_COPIES,
         };
-        if let Some(obstacle) = shared
-            .stack
-            .obstacle_to_copies(concurrency)
-            .filter(|_| limit > 1)
-        {
-            shared.note(format!("The experiments run in turn, because {obstacle}."));
-            limit = 1;
-        }
-        Self {
-            shared,
-            allowed: limit.into(),
-            limit: limit.into(),
+        let mut copies = Self {
+            conditions: vec![Condition::Absent; count],
+            capacity: None,
             empty: Reading::take(),
-            capacity: None.into(),
-            tried: HashSet::from([0]).into(),
-            retired: RefCell::default(),
+            started: SystemTime::now(),
+        };
+        if let Some(obstacle) = find_obstacle(journal.workspace) {
+            copies.take_turns(journal, obstacle);
         }
+        copies
     }
 
-    pub fn limit(&self) -> usize {
-        self.limit.get()
-    }
-
-    pub fn may_work(&self, lab: &Lab<'_>) -> bool {
-        lab.number < self.allowed.get().min(self.limit.get())
-            && !self.retired.borrow().contains(&lab.number)
-    }
-
-    pub fn is_untried(&self, lab: &Lab<'_>) -> bool {
-        !self.tried.borrow().contains(&lab.number)
-    }
-
-    /// For `auto`: measures the first copy, and takes the host ports from it.
-    pub async fn prepare(&self, first: &Lab<'_>, writer: &Writer<'_>) -> Result<(), Failure> {
-        if self.shared.stack.settings.concurrency() != Concurrency::Auto || self.limit() == 1 {
-            return Ok(());
-        }
-        let capacity = self
-            .empty
-            .zip(Reading::take())
-            .map(|(empty, now)| Capacity::new(empty, now));
-        self.limit.set(
-            capacity
-                .as_ref()
-                .map_or_else(guess_copies, |capacity| capacity.max_copies),
-        );
-        self.allowed.set(
-            capacity
-                .as_ref()
-                .map_or(self.limit(), |capacity| capacity.copies),
-        );
-        if self.limit() == 1 && capacity.is_some() {
-            self.shared
-                .note("The experiments run in turn, because there is no memory for a second copy.");
-        }
-        self.capacity.replace(capacity);
-        if self.limit() == 1 || self.shared.stack.host_ports().next().is_none() {
-            return Ok(());
-        }
-        if let Err(reason) = check_redirection() {
-            self.shared
-                .note(format!("The experiments run in turn, because {reason}."));
-            self.limit.set(1);
-            return Ok(());
-        }
-        // Nothing listens on the real ports from now on, so a command that gets past the redirection fails.
-        self.shared.has_private_ports.set(true);
-        self.tried.borrow_mut().clear();
-        if self.shared.stack.has_engine_ports() {
-            first.condition.set(Condition::Broken);
-            return self.renew(first, writer).await;
-        }
-        let seen = first
-            .run_lines(writer, "private ports", &writer.checks(1, None))
-            .await?;
-        if let Some(failure) = seen.trace.failure() {
-            self.return_to_real_ports(failure);
-            first.condition.set(Condition::Used);
-        }
-        Ok(())
-    }
-
-    fn return_to_real_ports(&self, failure: &Failure) {
-        let reason = &failure.message;
-        self.shared.note(format!(
-            "The experiments run in turn, because a command fails if each copy has the host ports for itself: {reason}"
-        ));
-        self.shared.has_private_ports.set(false);
-        self.limit.set(1);
-        self.tried.borrow_mut().insert(0);
-    }
-
-    /// Gives `lab` new machines. If that fails for a further copy, the others go on without it.
-    pub async fn renew(&self, lab: &Lab<'_>, writer: &Writer<'_>) -> Result<(), Failure> {
-        let mut attempts = 0;
-        while self.may_work(lab) {
-            let failure = match lab.renew(writer).await {
-                Ok(()) => {
-                    self.tried.borrow_mut().insert(lab.number);
-                    self.count_copies();
-                    break;
-                }
-                Err(failure) if failure.cause == Cause::Interrupted => return Err(failure),
-                Err(failure) => failure,
-            };
-            attempts += 1;
-            let has_any_worked = !self.tried.borrow().is_empty();
-            if !has_any_worked && lab.number == 0 {
-                self.return_to_real_ports(&failure);
-            } else if lab.number > 0 && (self.is_untried(lab) || attempts == ATTEMPTS) {
-                // Under other names or beside a twin, a cluster may not work at all.
-                self.shared
-                    .note(format!("A copy takes no part: {}", failure.message));
-                self.retired.borrow_mut().insert(lab.number);
-                if self.tried.borrow().iter().all(|number| *number == 0) {
-                    self.limit.set(self.limit().min(self.allowed.get()));
-                }
-            } else if attempts == ATTEMPTS {
-                return Err(failure);
-            } else {
-                self.shared
-                    .note(format!("Trying again, because {}", failure.message));
-            }
-        }
-        Ok(())
-    }
-
-    fn count_copies(&self) {
-        let mut tried = self.tried.borrow().clone();
-        tried.insert(0);
-        let mut results = self.shared.results.borrow_mut();
-        results.copies = results.copies.max(tried.len());
-    }
-
-    /// Does `work` on each copy that can take part, and notifies `changed` when they may have more or less to do. The
-    /// first failure ends all.
-    pub async fn run_workers<'l, 's, F: Future<Output = Result<(), Failure>>>(
-        &self,
-        labs: &'l [Lab<'s>],
-        changed: &Notify,
-        work: impl Fn(&'l Lab<'s>) -> F,
+    /// Call it after the baseline. `outside` is a member that uses a server outside of the cluster, with the port.
+    pub async fn prepare(
+        &mut self,
+        journal: &Journal<'_>,
+        labs: &[Lab<'_>],
+        writer: &Writer<'_>,
+        outside: Option<(String, u16)>,
     ) -> Result<(), Failure> {
-        let workers = labs[..self.limit()].iter().map(|lab| async {
-            let result = work(lab).await;
-            changed.notify_waiters();
-            result.inspect_err(|_| self.shared.ending.cancel())
-        });
-        let results = tokio::select! {
-            biased;
-            results = join_all(workers) => results,
-            never = self.follow_load(changed) => match never {},
+        let stack = &journal.workspace.stack;
+        let settings = &stack.settings;
+        // An upgrade needs the machines at the old release, which checks do not change.
+        let ready = match stack.old {
+            Some(_) => Condition::New,
+            None => Condition::Used,
         };
-        if self.shared.options.stop.soon.is_cancelled() {
-            return Err(
-                Failure::interrupted().hint("The same command with `--resume` goes on from here.")
-            );
+        self.conditions[0] = ready;
+        match (settings.concurrency, outside) {
+            (Some(Concurrency::Fixed(_)), _) => return Ok(()),
+            (None, Some((member, port))) => {
+                let reason = format!(
+                    "{member} uses a server outside of the cluster on port {port}, which copies would share. {ALLOW}"
+                );
+                self.take_turns(journal, &reason);
+                return Ok(());
+            }
+            _ => {}
         }
-        let mut failures = results.into_iter().filter_map(Result::err);
-        failures
-            .find(|failure| failure.cause != Cause::Interrupted)
-            .map_or(Ok(()), Err)
+        let readings = self.empty.zip(Reading::take());
+        self.capacity = readings.map(|(empty, now)| Capacity::new(empty, now));
+        match self
+            .capacity
+            .as_ref()
+            .map_or_else(guess_copies, |own| own.max_copies)
+        {
+            1 => self.take_turns(journal, "the workstation has no room for a second copy"),
+            count => self.conditions.truncate(count),
+        }
+        if self.conditions.len() > 1 && stack.host_ports().next().is_some() {
+            self.make_ports_private(journal, &labs[0], writer).await?;
+        }
+        let commands = [&settings.prepare, &settings.check, &settings.write];
+        let may_disturb = commands.iter().any(|command| command.is_some());
+        if self.conditions.len() > 1 && settings.concurrency.is_none() && may_disturb {
+            self.conditions[1] = ready;
+            if let Some(reason) = self.find_disturbance(labs, writer).await? {
+                self.take_turns(journal, &format!("{reason}. {ALLOW}"));
+                self.conditions[0] = Condition::Broken;
+                labs[1].destroy().await?;
+            }
+        }
+        Ok(())
     }
 
-    /// Changes the number of copies with the load, and tells the workers.
-    async fn follow_load(&self, changed: &Notify) -> Infallible {
-        if self.capacity.borrow().is_none() {
-            return std::future::pending().await;
+    fn take_turns(&mut self, journal: &Journal<'_>, reason: &str) {
+        if self.conditions.len() > 1 {
+            journal.note(format!("The experiments run in turn, because {reason}."));
         }
-        let mut explain_at = Some(Instant::now() + PATIENCE);
-        loop {
-            tokio::time::sleep(SAMPLE_TIME).await;
-            if self.allowed.get() > 1 || self.limit() == 1 {
-                explain_at = None;
-            }
-            if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
-                self.shared
-                    .note("Only one copy runs so far, because the processors are busy.");
-            }
-            if let Some((capacity, reading)) =
-                self.capacity.borrow_mut().as_mut().zip(Reading::take())
-            {
-                capacity.update(reading);
-                if self.allowed.replace(capacity.copies) != capacity.copies {
-                    changed.notify_waiters();
-                }
-            }
-        }
+        self.conditions.truncate(1);
+        self.capacity = None;
     }
 
-    /// `least_time` is what one copy needs for all experiments.
-    pub fn advise_on_budget(&self, least_time: Duration) {
-        let stack = self.shared.stack;
-        let needed = least_time / self.limit() as u32;
-        // The number of copies is not known yet if it follows the load.
-        let is_unknown = self.capacity.borrow().is_some() && self.limit() > 1;
-        if is_unknown || needed <= stack.settings.budget() {
-            return;
+    /// Nothing listens on the real ports from now on, so a command that gets past the redirection fails.
+    async fn make_ports_private(
+        &mut self,
+        journal: &Journal<'_>,
+        first: &Lab<'_>,
+        writer: &Writer<'_>,
+    ) -> Result<(), Failure> {
+        if let Err(reason) = check_redirection() {
+            self.take_turns(journal, &reason.to_string());
+            return Ok(());
         }
-        let could_copy = stack.settings.concurrency() != Concurrency::Auto
-            && stack.obstacle_to_copies(Concurrency::Auto).is_none();
-        let options = if could_copy {
-            "`--concurrency=auto` if checks may overlap, or with `--budget`, `--only` or `--partition`"
+        journal.has_private_ports.set(true);
+        let result = if writer.stack.has_engine_ports() {
+            first.renew(writer.stack, &writer.setup()).await
         } else {
-            "`--budget`, `--only` or `--partition`"
+            let lines = writer.checks(1, Duration::ZERO);
+            require_work(first.continue_with("private ports", writer, &lines).await)
         };
-        let minutes = Duration::from_secs(needed.as_secs().div_ceil(60) * 60);
-        self.shared.note(format!(
-            "All experiments together need at least {}, so the most promising run first. Cover more with {options}.",
-            time(minutes)
-        ));
+        if let Some(reason) = explain(result)? {
+            journal.has_private_ports.set(false);
+            self.conditions[0] = Condition::Broken;
+            let reason =
+                format!("a command fails if each copy has the host ports for itself: {reason}");
+            self.take_turns(journal, &reason);
+        }
+        Ok(())
     }
+
+    /// Starts a second copy, and runs the commands on both at once.
+    async fn find_disturbance(
+        &self,
+        labs: &[Lab<'_>],
+        writer: &Writer<'_>,
+    ) -> Result<Option<String>, Failure> {
+        let stack = writer.stack;
+        let mut files = list_saved(&stack.root, self.started);
+        if let Some(old) = &stack.release {
+            files.extend(list_saved(&old.root, self.started));
+        }
+        let mut result = labs[1].renew(stack, &writer.setup()).await;
+        if result.is_ok() {
+            let mut lines = writer.checks(3, JOINT_TIME);
+            lines.push(writer.work_control(JOINT_WRITES));
+            let runs =
+                [0, 1].map(|number| labs[number].continue_with("two copies", writer, &lines));
+            result = join_all(runs).await.into_iter().try_for_each(require_work);
+        }
+        let failure = explain(result)?;
+        let Some(SavedFile { path, .. }) = files.iter().find(|file| file.is_overwritten()) else {
+            return Ok(
+                failure.map(|reason| format!("two copies do not work side by side: {reason}"))
+            );
+        };
+        let name = path.strip_prefix(&stack.root).unwrap_or(path).display();
+        Ok(Some(format!(
+            "the commands of all copies would write the same file, {name}"
+        )))
+    }
+}
+
+/// The reason why copies cannot run side by side.
+fn find_obstacle(workspace: &Workspace) -> Option<&'static str> {
+    let stack = &workspace.stack;
+    let mut services = stack.outline.services.iter();
+    let has_host_ports = stack.host_ports().next().is_some();
+    Some(match stack.settings.concurrency {
+        _ if !stack.foreign_members.is_empty() => "the kitchen cannot copy these machines",
+        _ if services.any(|service| service.network_mode.as_deref() == Some("host")) => {
+            "a service uses the network of its host"
+        }
+        _ if has_host_ports && !os::IS_LINUX => "the services have fixed host ports",
+        Some(Concurrency::Fixed(_)) if has_host_ports => {
+            "the services have fixed host ports. With `--concurrency=auto`, each copy has them for itself"
+        }
+        None if !workspace.is_local() => {
+            "the machines are not containers or sandboxes on this workstation. `--concurrency` allows further copies"
+        }
+        _ => return None,
+    })
+}
+
+fn require_work(run: Result<Observation, Failure>) -> Result<(), Failure> {
+    run?.trace.failure().cloned().map_or(Ok(()), Err)
+}
+
+/// The first line of a failure. Only an interruption stays one.
+fn explain(result: Result<(), Failure>) -> Result<Option<String>, Failure> {
+    match result {
+        Err(failure) if failure.cause == Cause::Interrupted => Err(failure),
+        Err(failure) => Ok(failure.message.lines().next().map(String::from)),
+        Ok(()) => Ok(None),
+    }
+}
+
+/// A file that has changed during the baseline.
+struct SavedFile {
+    path: PathBuf,
+    modified: SystemTime,
+    length: u64,
+    start: Vec<u8>,
+}
+
+impl SavedFile {
+    fn read(path: &Path, since: SystemTime) -> Option<Self> {
+        let metadata = path.symlink_metadata().ok().filter(Metadata::is_file)?;
+        let modified = metadata.modified().ok().filter(|time| *time >= since)?;
+        let mut start = Vec::new();
+        let mut head = File::open(path).ok()?.take(COMPARED_BYTES);
+        head.read_to_end(&mut start).ok()?;
+        Some(Self {
+            path: path.into(),
+            length: metadata.len(),
+            modified,
+            start,
+        })
+    }
+
+    /// A log only grows, and so does the file to which the user has sent our own output.
+    fn is_overwritten(&self) -> bool {
+        Self::read(&self.path, self.modified).is_some_and(|now| {
+            let has_grown = now.length > self.length && now.start.starts_with(&self.start);
+            now.modified != self.modified && !has_grown
+        })
+    }
+}
+
+/// Caches, such as that of pytest, are made to be shared.
+fn list_saved(root: &Path, since: SystemTime) -> Vec<SavedFile> {
+    let entries = walk(root, |entry| {
+        let is_own = entry.file_name() == ".kitchen" || entry.file_name() == ".git";
+        !(is_own || (entry.file_type().is_dir() && entry.path().join("CACHEDIR.TAG").exists()))
+    });
+    let entries = entries.take(MAX_ENTRIES).flatten();
+    let files = entries.filter_map(|entry| SavedFile::read(entry.path(), since));
+    files.collect()
 }

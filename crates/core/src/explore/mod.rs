@@ -1,41 +1,41 @@
 //! `kitchen explore`: chooses experiments, runs each as an ordinary test through a [`Session`](crate::Session), and
 //! judges its timeline. docs/design/explore.md has the reasons.
 //!
-//! `run` leads through it. The `baseline` starts the `stack`, and `topology` learns its map. The `explorer` then gives
-//! the `experiments` of all `scenarios` to the `copies` in the `lab`. The `rules` judge each run, `findings` confirms
-//! and merges their breaches, and `coverage` completes the `results`, for which `symptoms` has the words. With an old
-//! release, `upgrade` takes the place of the explorer, and adds advice on the `deployment`.
+//! `run` leads through it. The `baseline` starts the first copy, `copies` decides how many more take part, and the
+//! `dispatcher` then gives the jobs of the search to them. `keys` reads the settings, and `resume` the last results,
+//! which count only for the same `code`. Each of these folders uses only the later ones:
+//!
+//! - `search` chooses the next job from the results and the time.
+//! - `findings` judges runs, and merges, accepts and explains their symptoms.
+//! - `scripts` writes the steps of a test.
+//! - `scenarios` has one file for each fault, and `rules` one for each rule.
+//! - `lab` runs a job on a copy.
+//! - `model` has the data.
 
 mod baseline;
 mod code;
 mod copies;
-mod coverage;
-mod deployment;
-mod experiments;
-mod explorer;
+mod dispatcher;
 mod findings;
-mod hash;
+mod keys;
 mod lab;
-mod results;
+mod model;
 mod resume;
 mod rules;
 mod run;
 mod scenarios;
-mod settings;
-mod shared;
-mod stack;
-mod symptoms;
-mod topology;
-mod upgrade;
+mod scripts;
+mod search;
 
-pub use deployment::{Advice, Way};
+pub use lab::journal::Options;
 pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
-pub use results::{Delay, Exploration, Finding, Order, ServiceMap, Severity, Trial, Upgrade};
+pub use lab::workspace::Workspace;
+pub use model::{
+    Advice, Concurrency, Delay, Exploration, Finding, Order, ServiceMap, Settings, Severity, Trial,
+    Update, Upgrade, Way,
+};
 pub use run::explore;
-pub use scenarios::{describe_fault, list_faults, needs_work};
-pub use settings::{Concurrency, Settings};
-pub use shared::{Options, Update};
-pub use stack::Stack;
+pub use scenarios::{describe_fault, is_optional, list_faults};
 
 use crate::state::{Found, Lock, Project};
 

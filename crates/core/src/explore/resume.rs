@@ -3,37 +3,30 @@
 use std::time::Duration;
 
 use super::code::CodeVersion;
-use super::findings::unrepeated;
-use super::hash::hash;
+use super::lab::journal::Options;
 use super::lab::template::LAST_FILE;
-use super::results::{Exploration, Finding, NotCovered, Severity};
-use super::rules::are_related;
-use super::shared::Options;
-use super::stack::Stack;
+use super::lab::workspace::Workspace;
 use crate::event::{Cause, Failure};
+use crate::explore::model::{Exploration, Finding, NotCovered, Severity, Stack, hash};
+use crate::explore::rules::are_related;
 use crate::plan::and_more;
 use crate::state::Format;
 use crate::verdict::text::count_of;
 
-/// What an exploration begins with.
-pub(super) struct Start {
-    pub results: Exploration,
-    pub code: Option<CodeVersion>,
-    /// Tells the user what `--resume` has kept.
-    pub note: Option<String>,
-}
+/// The results to begin with, their code, and a note on what `--resume` has kept.
+type Start = (Exploration, Option<CodeVersion>, Option<String>);
 
-pub(super) fn prepare_start(stack: &Stack, options: &Options) -> Result<Start, Failure> {
+pub(super) fn prepare_start(workspace: &Workspace, options: &Options) -> Result<Start, Failure> {
+    let stack = &workspace.stack;
     let described = describe_settings(stack, options.part);
-    let settings = format!("{:08x}", hash(&stack.session.secrets().mask(&described)));
-    let mut code = CodeVersion::read(stack, options.id.as_str());
+    let settings = format!("{:08x}", hash(&workspace.secrets().mask(&described)));
+    let mut code = CodeVersion::read(workspace, options.id.as_str());
     let mut results = Exploration::default();
     let mut note = None;
     if options.resume {
         results = read_last(stack, &settings)?;
-        unrepeated::file_waiting(&mut results, stack);
         apply_settings(&mut results, stack);
-        let change = describe_change(code.as_mut(), CodeVersion::load(stack, &results.run));
+        let change = describe_change(code.as_mut(), CodeVersion::load(workspace, &results.run));
         if change.is_some() {
             forget_passes(&mut results);
         }
@@ -42,7 +35,7 @@ pub(super) fn prepare_start(stack: &Stack, options: &Options) -> Result<Start, F
         note = Some(describe_resumption(&results, change));
     } else {
         // This exploration would replace the file.
-        Format::EXPLORATION.check_file(&stack.root().join(LAST_FILE))?;
+        Format::EXPLORATION.check_file(&stack.root.join(LAST_FILE))?;
     }
     let results = Exploration {
         format: Format::EXPLORATION.version,
@@ -54,11 +47,7 @@ pub(super) fn prepare_start(stack: &Stack, options: &Options) -> Result<Start, F
         allows_delays: stack.settings.fail_on == Some(Severity::Damage),
         ..results
     };
-    Ok(Start {
-        results,
-        code,
-        note,
-    })
+    Ok((results, code, note))
 }
 
 fn refuse(message: impl Into<String>) -> Failure {
@@ -66,7 +55,7 @@ fn refuse(message: impl Into<String>) -> Failure {
 }
 
 fn read_last(stack: &Stack, settings: &str) -> Result<Exploration, Failure> {
-    match Exploration::read(&stack.root().join(LAST_FILE)) {
+    match Exploration::read(&stack.root.join(LAST_FILE)) {
         Ok(Some(last)) if last.settings == settings => Ok(last),
         Ok(Some(_)) => Err(refuse(
             "the last exploration had another cluster, `--prepare`, check, `--write`, `--read`, old release, `--partition` or other rules",
@@ -136,11 +125,7 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
         format!("({name}, {limit:?})")
     };
     let rules: Vec<String> = rules.iter().map(describe_rule).collect();
-    let work = stack
-        .work
-        .as_ref()
-        .map(|keys| format!(" {keys}"))
-        .unwrap_or_default();
+    let work = String::from_iter(stack.work.iter().map(|keys| format!(" {keys}")));
     let upgrade = match &settings.upgrade_from[..] {
         [] => String::new(),
         words => format!(
@@ -155,25 +140,19 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
         settings.prepare,
         rules.join(", "),
         settings.entrance,
-        settings.replicas,
+        settings.replicas.as_ref().map(|table| &table.0),
     )
 }
 
 /// Applies today's `accept` and `fail_on`.
 fn apply_settings(results: &mut Exploration, stack: &Stack) {
-    let reopened = results
-        .accepted
-        .extract_if(.., |finding| !stack.accepts(finding));
-    results
-        .findings
-        .extend(reopened.filter(|finding| finding.confirmed || finding.has_damaged_work()));
-    let accepted = results
-        .findings
-        .extract_if(.., |finding| stack.accepts(finding));
-    results.accepted.extend(accepted);
-    results
-        .findings
-        .retain(|finding| stack.settings.fails_on(&finding.rule, finding.severity()));
+    let Exploration {
+        findings, accepted, ..
+    } = results;
+    let reopened = accepted.extract_if(.., |finding| !stack.accepts(finding));
+    findings.extend(reopened.filter(|finding| finding.confirmed || finding.has_damaged_work()));
+    accepted.extend(findings.extract_if(.., |finding| stack.accepts(finding)));
+    findings.retain(|finding| stack.settings.fails_on(&finding.rule, finding.severity()));
     results.unconfirmed.clear();
 }
 
@@ -206,10 +185,9 @@ fn forget_unsettled(results: &mut Exploration, stack: &Stack) {
             });
             is_allowed || results.findings.iter().chain(&results.accepted).any(shows)
         };
-        trial.undecided.is_none() && trial.broken.iter().all(is_settled)
+        trial.has_result() && trial.broken.iter().all(is_settled)
     });
     let trials = &results.experiments;
-    results
-        .delays
-        .retain(|delay| trials.iter().any(|trial| trial.name == delay.experiment));
+    let delays = &mut results.delays;
+    delays.retain(|delay| trials.iter().any(|trial| trial.name == delay.experiment));
 }

@@ -37,6 +37,7 @@ pub(crate) use model::omissions::Omission;
 pub(crate) use model::options::{FailureReason, Repeat, StepGroup, StepOptions};
 pub(crate) use model::own_fault::OwnFault;
 pub use model::platform_choice::PlatformChoice;
+pub(crate) use model::replicas::{Replicas, stem};
 pub use model::settings::Settings;
 pub(crate) use model::step::{Action, Block, StepNode, each};
 pub use model::step::{Part, Step};

@@ -1,5 +1,6 @@
 //! Settings of a run that its caller provides in addition to the options.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use banquet_macros::async_trait;
@@ -37,6 +38,8 @@ pub struct Control {
     pub(crate) expects_upgrade_command: bool,
     /// Set for an experiment of a search. All other runs, reproducers too, learn for themselves.
     pub(crate) search_cache: Option<SearchCache>,
+    /// The work that earlier experiments have written to the cluster. The engine must not know its type.
+    pub(crate) work_memory: Option<Arc<dyn Any + Send + Sync>>,
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 

@@ -26,6 +26,9 @@ pub struct TrafficPeriod {
     /// Each client, server, protocol and port with a new attempt.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub ports: BTreeSet<(Node, String, Protocol, Option<u16>)>,
+    /// Each member that has addressed a server outside of the cluster, with the port. Name servers do not count.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub outside: BTreeSet<(String, u16)>,
 }
 
 /// The packets in one direction. The counts are those of [`PacketCounts`](banquet_sdk::monitor::PacketCounts).

@@ -3,6 +3,9 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+const MAX_NAMED_PIECES: usize = 100;
 
 /// The client in a [`Message`] that comes from no member.
 pub(crate) const WRITER: &str = "(write)";
@@ -13,6 +16,8 @@ pub(crate) const WRITER: &str = "(write)";
 pub struct WorkReport {
     pub written: usize,
     pub acknowledged: usize,
+    /// How often the `read` commands have run.
+    pub reads: usize,
     /// For each `read`: the most lines that it has printed.
     pub most_lines: Vec<usize>,
     /// The position of a `read` that stays at these lines, and lacks the newest work. It may return only a page.
@@ -60,6 +65,18 @@ pub struct Piece {
     pub counts: Vec<u32>,
     /// All of that in words.
     pub story: String,
+}
+
+/// A piece that breaks a rule unless it is repaired in time.
+#[derive(Clone, Debug)]
+pub(crate) struct Damage {
+    pub piece: Piece,
+    pub kind: ProblemKind,
+    pub written_at: Instant,
+    /// The first of the reads in a row that have shown it like this.
+    pub since: Instant,
+    /// Set if a sweep has struck one of its messages.
+    pub point: Option<Point>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -150,11 +167,37 @@ impl Problem {
         }
     }
 
+    pub(crate) fn from_pieces(
+        kind: ProblemKind,
+        pieces: impl ExactSizeIterator<Item = Piece>,
+    ) -> Self {
+        let (noun, state) = match kind {
+            ProblemKind::Doubled => ("write", "done more than once"),
+            ProblemKind::HalfDone => ("write", "half done"),
+            _ => ("acknowledged write", "lost"),
+        };
+        let count = pieces.len();
+        let (plural, verb) = if count == 1 { ("", "is") } else { ("s", "are") };
+        Self {
+            kind,
+            summary: format!("{count} {noun}{plural} {verb} {state}"),
+            count,
+            pieces: pieces.take(MAX_NAMED_PIECES).collect(),
+        }
+    }
+
     /// `read` is the name of the command, and `length` the number of its lines, in words.
     pub(crate) fn stalled_read(read: &str, length: &str) -> Self {
         let summary = format!(
             "{read} stays at {length} and lacks new ids, even without a fault: either a worker has stopped, or it returns only a page"
         );
+        Self::new(ProblemKind::Paged, summary)
+    }
+
+    /// For a `read` that leaves out an old id for each new one.
+    pub(crate) fn moving_page(read: &str, length: &str) -> Self {
+        let summary =
+            format!("{read} returns only a page: it stays at {length} when a new id appears");
         Self::new(ProblemKind::Paged, summary)
     }
 

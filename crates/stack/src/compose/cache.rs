@@ -17,7 +17,7 @@ use super::program::Program;
 use super::project::Project;
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 10;
+const FORMAT: u32 = 11;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {

@@ -87,6 +87,9 @@ pub struct Service {
     /// The first service with the same image and command, apart from numbers and its own name.
     #[serde(default)]
     pub same_program_as: String,
+    /// The services whose image and command it has, with further words that name them, as in `--replicaof db`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub follows: Vec<String>,
     #[serde(default)]
     pub writable_storage: Vec<Storage>,
     /// Whether it can write to a volume or to a directory of the host.
@@ -151,6 +154,7 @@ impl Outline {
             let edges = dependents.remove(name).unwrap_or_default();
             Ok(Service {
                 same_program_as: first.clone(),
+                follows: list_followed(name, service, model),
                 ..Service::new(name, service, model, &edges)?
             })
         });
@@ -298,6 +302,7 @@ impl Service {
             container_name: service.container_name.clone(),
             ports: read_ports(service),
             same_program_as: String::new(),
+            follows: Vec::new(),
             writable_storage: read_writable_storage(service, model),
             has_writable_mount: has_writable_mount(service),
             has_plain_volume: !plain_volume_paths.is_empty(),
@@ -344,6 +349,28 @@ fn describe_program(name: &str, service: &Definition) -> String {
         .join(" ")
         .replace(|letter: char| letter.is_ascii_digit(), "");
     json!([service.image, service.build, command]).to_string()
+}
+
+fn list_followed(name: &str, service: &Definition, model: &Model) -> Vec<String> {
+    fn list_words<'a>(name: &str, service: &'a Definition) -> Vec<&'a str> {
+        let parts = service.entrypoint.iter().chain(&service.command).flatten();
+        let words = parts.flat_map(|part| part.split([' ', '=', ':']));
+        words.filter(|word| *word != name).collect()
+    }
+    let own = list_words(name, service);
+    let is_followed = |word: &&&str| {
+        model.services.get(**word).is_some_and(|other| {
+            other.image == service.image
+                && json!(other.build) == json!(service.build)
+                && list_words(word, other)
+                    .iter()
+                    .all(|word| own.contains(word))
+        })
+    };
+    own.iter()
+        .filter(is_followed)
+        .map(ToString::to_string)
+        .collect()
 }
 
 fn ready_limit(check: Option<&HealthCheck>) -> Duration {

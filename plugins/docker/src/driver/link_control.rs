@@ -11,6 +11,7 @@ use banquet_sdk::{Context, Links, Network, PortStream, Result, State};
 use super::{Docker, not_created};
 use crate::containers::find;
 use crate::containers::find::ID;
+use crate::engine::endpoint::{Endpoint, Surroundings};
 use crate::networks::{addresses, links, namespace};
 
 #[async_trait]
@@ -65,6 +66,13 @@ impl Network for Docker {
             .look_up_stack(&engine, &cx.identity, id)
             .await?;
         links::set(cx, state, &member, &settings, (wanted, rules)).await
+    }
+
+    fn is_local(&self, cx: &Context) -> bool {
+        let endpoint = self
+            .settings(cx)
+            .and_then(|settings| Endpoint::find(settings.socket.as_deref(), &Surroundings::real()));
+        endpoint.is_ok_and(|endpoint| endpoint.remote_host().is_none())
     }
 
     fn has_taps(&self) -> bool {

@@ -63,6 +63,10 @@ impl Network for Helper {
         }
     }
 
+    fn is_local(&self, _cx: &Context) -> bool {
+        true
+    }
+
     fn has_taps(&self) -> bool {
         true
     }

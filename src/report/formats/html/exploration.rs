@@ -131,6 +131,7 @@ impl Page<'_> {
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
                 @for hint in finding.hint.lines() { p.hint { (with_code(hint)) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
+                @if let Some(runs) = finding.describe_runs() { p.hint { "It has " (runs) "." } }
                 p.ways { "Shown by: " @for (index, trial) in trials.enumerate() { @if index > 0 { " · " } a href=[self.link(trial)] { (Text(&trial.name)) } } }
             }
         }

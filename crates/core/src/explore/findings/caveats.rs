@@ -1,69 +1,60 @@
 //! Tells the user if something other than a bug could explain a confirmed finding: the setup, the map, or the load.
 
-use super::judge::Symptom;
-use crate::explore::experiments::experiment::{Effect, Experiment};
-use crate::explore::lab::copy::Observation;
-use crate::explore::results::{Finding, ServiceMap, Severity};
-use crate::explore::rules::FAILS_OVER;
-use crate::explore::stack::Stack;
+use crate::explore::model::{
+    Effect, Experiment, Finding, Observation, Phase, REDEPLOY, ServiceMap, Severity, Stack,
+};
+use crate::explore::rules::{FAILS_OVER, Symptom};
 use crate::matrix::each;
 
 impl Finding {
     /// Each caveat gets a line of the hint.
-    pub(in crate::explore) fn add_caveats(&mut self, caveats: impl IntoIterator<Item = String>) {
+    pub(crate) fn add_caveats(&mut self, caveats: impl IntoIterator<Item = String>) {
         for caveat in caveats {
-            if !self.hint.is_empty() {
-                self.hint.push('\n');
+            if !self.hint.contains(&caveat) {
+                self.hint = format!("{}\n{caveat}", self.hint).trim_start().into();
             }
-            self.hint.push_str(&caveat);
         }
     }
 }
 
-/// `earlier` are the faults that ran before `experiment`, and that the symptom needs.
-pub(super) fn list_caveats(
+/// The symptom needs all of these `faults`.
+pub(crate) fn list_caveats(
     stack: &Stack,
     map: &ServiceMap,
-    experiment: &Experiment,
-    earlier: &[Experiment],
+    faults: &[Experiment],
     symptom: &Symptom,
     seen: &Observation,
 ) -> Vec<String> {
-    let breach = &symptom.breach;
-    let mut caveats = Vec::new();
-    if breach.severity == Severity::Damage {
-        let faults = earlier.iter().chain([experiment]);
-        caveats.extend(find_unrepeated_steps(stack, faults));
-        if symptom.rule.word == FAILS_OVER.word {
-            caveats.extend(find_inferred_replicas(
-                stack,
-                map,
-                &experiment.cast.target.members,
-            ));
-        }
-    } else {
-        caveats.extend(seen.load.describe_overload());
+    let Some(last) = faults
+        .last()
+        .filter(|_| symptom.breach.severity == Severity::Damage)
+    else {
+        return Vec::from_iter(seen.overload.clone());
+    };
+    let mut caveats = Vec::from_iter(find_unrepeated_steps(stack, faults));
+    let is_dropped = last.fault() == REDEPLOY && seen.trace.last_phase() == Phase::Fault;
+    if symptom.rule.word == FAILS_OVER.word || is_dropped {
+        caveats.extend(find_inferred_replicas(
+            stack,
+            map,
+            &last.cast.target.members,
+        ));
     }
     caveats
 }
 
 /// A new machine lacks what the commands of the setup have written outside of volumes.
-fn find_unrepeated_steps<'a>(
-    stack: &Stack,
-    faults: impl Iterator<Item = &'a Experiment>,
-) -> Option<String> {
-    let replaced: Vec<&String> = faults
-        .filter(|fault| fault.scenario.effect == Effect::Replaces)
-        .flat_map(|fault| fault.cast.members())
-        .collect();
+fn find_unrepeated_steps(stack: &Stack, faults: &[Experiment]) -> Option<String> {
+    let replacing = faults
+        .iter()
+        .filter(|fault| fault.scenario.effect == Effect::Replaces);
+    let replaced: Vec<&String> = replacing.flat_map(|fault| fault.cast.members()).collect();
     let mut steps = Vec::new();
-    for node in &stack.cluster.steps[..stack.template.inherited] {
+    for node in &stack.cluster.steps[..stack.inherited] {
         each(node, &mut |step| {
             let name = format!("`{}`", step.text);
-            if step.form().word == "exec"
-                && replaced.iter().any(|suite| step.is_on(suite))
-                && !steps.contains(&name)
-            {
+            let is_lost = replaced.iter().any(|suite| step.is_on(suite));
+            if step.form().word == "exec" && is_lost && !steps.contains(&name) {
                 steps.push(name);
             }
         });
@@ -73,27 +64,18 @@ fn find_unrepeated_steps<'a>(
     if settings.prepare.is_some() && settings.from.as_ref().is_some_and(is_replaced) {
         steps.push("`--prepare`".into());
     }
-    if steps.is_empty() {
-        return None;
-    }
-    Some(format!(
-        "`recreate` repeats converges, but not {}. If that sets up the machine, move it into a converge. If it stores data, keep that in a volume.",
-        steps.join(" or ")
+    let steps = steps.join(" or ");
+    (!steps.is_empty()).then(|| format!(
+        "`recreate` repeats converges, but not {steps}. If that sets up the machine, move it into a converge. If it stores data, keep that in a volume."
     ))
 }
 
 /// Shards have the same program, ports and clients too. `members` belong to one service of `map`.
-pub(in crate::explore) fn find_inferred_replicas(
-    stack: &Stack,
-    map: &ServiceMap,
-    members: &[String],
-) -> Option<String> {
+fn find_inferred_replicas(stack: &Stack, map: &ServiceMap, members: &[String]) -> Option<String> {
     let group = &map.service_of(members.first()?)?.members;
-    let are_compose_replicas = stack
-        .outline
-        .service_of(group.first()?)
-        .is_some_and(|service| group.iter().all(|member| service.members.contains(member)));
-    if group.len() < 2 || are_compose_replicas || stack.settings.replicas.is_some() {
+    let service = stack.outline.service_of(group.first()?);
+    let is_one = service.is_some_and(|own| group.iter().all(|member| own.members.contains(member)));
+    if group.len() < 2 || is_one || stack.settings.replicas.is_some() {
         return None;
     }
     Some(format!(

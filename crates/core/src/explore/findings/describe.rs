@@ -2,24 +2,23 @@
 
 use std::collections::BTreeSet;
 
-use super::judge::Symptom;
+use super::judge::to_seconds;
 use super::merge::{list_included, list_lost};
-use crate::explore::experiments::experiment::{Effect, Experiment};
-use crate::explore::experiments::survey::Survey;
-use crate::explore::hash::hash;
-use crate::explore::lab::copy::Observation;
-use crate::explore::lab::output::Shapes;
-use crate::explore::lab::template::DIRECTORY;
-use crate::explore::results::{Delay, Evidence, Finding, Severity};
+use super::upgrade::judge::{HOLD_HINT, name_changed_service};
+use crate::explore::model::{
+    DIRECTORY, Delay, Effect, Evidence, Experiment, Finding, Observation, Severity, Stack, Survey,
+    hash,
+};
+use crate::explore::rules::{Breach, Symptom};
 use crate::explore::scenarios::NEW_ADDRESS;
-use crate::explore::stack::Stack;
+use crate::news::Shapes;
 use crate::timeline::work::ProblemKind;
 
 /// A file name must stay below the limits of file systems.
 const NAME_LENGTH: usize = 120;
 
 /// The inputs of a finding, besides its run.
-pub(in crate::explore) struct Describer<'a> {
+pub(crate) struct Describer<'a> {
     pub stack: &'a Stack,
     pub survey: Survey,
     /// The lines that a healthy cluster prints.
@@ -27,110 +26,107 @@ pub(in crate::explore) struct Describer<'a> {
 }
 
 impl Describer<'_> {
-    /// `earlier` are the faults that ran before `experiment`, and that the symptom needs.
+    /// The symptom needs all of these `faults`, and has shown after the last one.
     pub fn describe(
         &self,
-        experiment: &Experiment,
-        earlier: &[Experiment],
+        faults: &[Experiment],
         symptom: &Symptom,
         seen: &Observation,
     ) -> Finding {
         let Symptom { rule, breach } = symptom;
-        let hit = earlier
-            .iter()
-            .chain([experiment])
-            .flat_map(|round| round.cast.members());
-        let new_lines = seen.output.list_new(self.usual_lines);
-        let mut members: BTreeSet<String> = hit.chain(&breach.members).cloned().collect();
+        let (earlier, experiment) = (&faults[..faults.len() - 1], &faults[faults.len() - 1]);
+        let stage = experiment.stage.as_ref();
+        let problem = breach.problem.as_ref().filter(|_| rule.is_about_work());
+        let work = problem.map_or(Vec::new(), |problem| problem.pieces.clone());
+        let news = seen
+            .output
+            .list_new(self.usual_lines, &work, stage.is_some());
+        let troubled = news.list_troubled();
         // The member that drops or repeats work is often a client of the one that was hit.
-        if rule.is_about_work() || experiment.scenario.effect == Effect::Overloads {
-            let troubled = new_lines.list_troubled().into_iter();
-            members.extend(troubled.filter(|member| self.survey.service_of(member).is_some()));
-        }
-        let members: Vec<String> = members.into_iter().collect();
-        let problem = seen.trace.work_problem().filter(|_| rule.is_about_work());
-        let line_hashes = new_lines.last_shapes().into_iter().map(|shape| hash(shape));
-        let line_hashes = line_hashes.collect();
+        let has_clients = rule.is_about_work() || experiment.scenario.effect == Effect::Overloads;
+        let involved = troubled.iter().filter(|member| match stage {
+            Some(stage) => stage.old_members.contains(member),
+            None => has_clients && self.survey.service_of(member).is_some(),
+        });
+        let hit = faults.iter().flat_map(|round| round.cast.members());
+        let members: BTreeSet<&String> = hit.chain(&breach.members).chain(involved).collect();
+        let members: Vec<String> = members.into_iter().cloned().collect();
+        let quoted = news.quote_for_finding(&members);
         let error = breach.error.iter().map(|error| format!("check | {error}"));
         let (name, prelude) = name_with_earlier(experiment, earlier);
-        let mut includes = list_included(experiment);
-        for moved in self.list_milder_by_evidence(seen) {
-            includes.extend(list_included(&moved));
-        }
-        let mut errors = seen.output.error_shapes();
-        // All runs have hung.
-        if breach.error.is_none() && errors.len() == 1 {
-            errors.clear();
-        }
         let advice = problem.map(|problem| match experiment.scenario.advice {
             Some(advice) if problem.kind == ProblemKind::Lost => advice,
             _ => problem.advice(),
         });
-        let fault = experiment.scenario.fault;
-        let member = self.name_in_accept(experiment);
+        let is_held = stage.is_some_and(|stage| !stage.controls.is_empty());
+        let advice = advice.or(is_held.then_some(HOLD_HINT)).unwrap_or_default();
+        let hint = self.find_missing_start(experiment, symptom);
+        let fault = experiment.fault();
+        let (member, causes) = if stage.is_some() {
+            let sources = quoted.iter().filter_map(|line| line.split(' ').next());
+            let suspects = [troubled, sources.map(String::from).collect()].concat();
+            let service = name_changed_service(self.stack, &members, &suspects, &seen.trace);
+            (service, members.iter().cloned().collect())
+        } else {
+            let lost = faults.iter().flat_map(|round| list_lost(round, rule));
+            (self.name_in_accept(experiment), lost.collect())
+        };
+        let sweep = breach.sweep.as_ref().or(seen.trace.sweep());
+        let mut evidence = self.gather_evidence(experiment, breach, seen);
+        evidence.lines = news.last_shapes().iter().map(|shape| hash(shape)).collect();
         Finding {
             rule: rule.word.into(),
             symptom: Some(symptom.describe()),
             severity: Some(breach.severity),
             fault: fault.into(),
-            reproducer: name_reproducer(rule.word, &name),
-            confirmed: false,
+            reproducer: format!("{DIRECTORY}/{}-{}.yml", rule.word, file_stem(&name)),
             message: format!("{}{prelude}", breach.message),
-            hint: self
-                .find_missing_start(experiment, symptom)
-                .or(advice.map(String::from))
-                .unwrap_or_default(),
-            logs: error.chain(new_lines.quote_for_finding(&members)).collect(),
+            hint: hint.unwrap_or(advice.into()),
+            logs: error.chain(quoted).collect(),
             accept: format!("{{rule: {}, member: {member}, fault: {fault}}}", rule.word),
             shown_by: [(experiment.name(), fault.into())].into(),
-            causes: earlier
-                .iter()
-                .chain([experiment])
-                .flat_map(|round| list_lost(round, rule))
-                .collect(),
+            causes,
             cumulative: !earlier.is_empty(),
-            doubt: None,
-            work: problem
-                .map(|problem| problem.pieces.clone())
-                .unwrap_or_default(),
-            sweep: seen
-                .trace
-                .sweep()
-                .filter(|sweep| sweep.culprit.is_some())
-                .cloned(),
-            evidence: Evidence {
-                kind: experiment.kind(),
-                includes,
-                hazards: experiment
-                    .scenario
-                    .hazards
-                    .iter()
-                    .map(|hazard| hazard.name().into())
-                    .collect(),
-                is_distinct: experiment.scenario.is_distinct,
-                broken: breach
-                    .members
-                    .iter()
-                    .filter_map(|member| self.survey.service_of(member))
-                    .map(|service| service.name.clone())
-                    .collect(),
-                errors: errors.into_iter().map(|shape| hash(shape)).collect(),
-                lines: line_hashes,
-            },
+            work,
+            sweep: sweep.filter(|sweep| sweep.culprit.is_some()).cloned(),
+            evidence,
             members,
+            ..Finding::default()
+        }
+    }
+
+    fn gather_evidence(&self, fault: &Experiment, breach: &Breach, seen: &Observation) -> Evidence {
+        let moves = self.list_moves(seen);
+        let mut errors = seen.output.error_shapes();
+        // All runs have hung.
+        if breach.error.is_none() && errors.len() == 1 {
+            errors.clear();
+        }
+        let hazards = fault.scenario.hazards.iter();
+        let broken = breach.members.iter();
+        let broken = broken.filter_map(|member| self.survey.service_of(member));
+        Evidence {
+            kind: fault.kind(),
+            includes: moves
+                .iter()
+                .chain([fault])
+                .flat_map(list_included)
+                .collect(),
+            hazards: hazards.map(|hazard| hazard.name().into()).collect(),
+            is_distinct: fault.scenario.is_distinct,
+            restarted: fault.restarted_services(),
+            broken: broken.map(|service| service.name.clone()).collect(),
+            errors: errors.into_iter().map(|shape| hash(shape)).collect(),
+            lines: BTreeSet::new(),
         }
     }
 
     /// An engine can give a member that restarts the address of another, so any restart may be a move.
-    pub fn list_milder_by_evidence(&self, seen: &Observation) -> Vec<Experiment> {
+    pub fn list_moves(&self, seen: &Observation) -> Vec<Experiment> {
         let moved = seen.trace.list_moved().into_iter();
         let services = moved.filter_map(|member| self.survey.service_of(member));
-        let mut experiments: Vec<Experiment> = services
-            .filter(|service| service.has_clients)
-            .map(|service| NEW_ADDRESS.on(service))
-            .collect();
-        experiments.dedup_by_key(|experiment| experiment.name());
-        experiments
+        let servers = services.filter(|service| service.has_clients);
+        servers.map(|service| NEW_ADDRESS.on(service)).collect()
     }
 
     fn name_in_accept<'e>(&self, experiment: &'e Experiment) -> &'e str {
@@ -144,29 +140,19 @@ impl Describer<'_> {
 
     fn find_missing_start(&self, experiment: &Experiment, symptom: &Symptom) -> Option<String> {
         // After a delay, the service has come back.
-        if experiment.scenario.effect != Effect::SwitchesOff
-            || symptom.breach.severity == Severity::Delay
-        {
-            return None;
-        }
-        let mut hit = experiment
-            .cast
-            .members()
-            .filter_map(|suite| self.stack.cluster.member(suite));
-        let unstarted =
-            hit.find(|member| !member.is_compose_service() && member.service.start.is_empty())?;
-        let suite = &unstarted.suite;
+        let is_off = experiment.scenario.effect == Effect::SwitchesOff
+            && symptom.breach.severity == Severity::Damage;
+        let suite = experiment.cast.members().find(|suite| {
+            let member = self.stack.cluster.member(suite).filter(|_| is_off);
+            member.is_some_and(|own| !own.is_compose_service() && own.service.start.is_empty())
+        })?;
         Some(format!(
             "The suite {suite} has no `start`. If no init system starts its service, add one."
         ))
     }
 }
 
-pub(in crate::explore) fn describe_delay(
-    experiment: &Experiment,
-    symptom: &Symptom,
-    is_allowed: bool,
-) -> Delay {
+pub(crate) fn to_delay(experiment: &Experiment, symptom: &Symptom, is_allowed: bool) -> Delay {
     let breach = &symptom.breach;
     let members: BTreeSet<&String> = experiment.cast.members().chain(&breach.members).collect();
     Delay {
@@ -174,7 +160,7 @@ pub(in crate::explore) fn describe_delay(
         experiment: experiment.name(),
         members: members.into_iter().cloned().collect(),
         causes: experiment.lost_services(),
-        seconds: (breach.lasted.as_secs_f64() * 10.0).round() / 10.0,
+        seconds: to_seconds(breach.lasted.as_micros() as u64),
         is_lower_bound: breach.is_lower_bound,
         message: breach.message.clone(),
         is_allowed,
@@ -201,20 +187,14 @@ fn name_with_earlier(experiment: &Experiment, earlier: &[Experiment]) -> (String
     }
 }
 
-/// Relative to the project.
-pub(in crate::explore) fn name_reproducer(rule: &str, experiment: &str) -> String {
-    format!("{DIRECTORY}/{rule}-{}.yml", file_stem(experiment))
-}
-
 /// A digest stands for what the name loses, so that one reproducer does not replace another.
 fn file_stem(experiment: &str) -> String {
     let is_kept = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
     let words = experiment.split(|letter| !is_kept(letter));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     let stem = words.join("-");
-    let is_whole = experiment
-        .chars()
-        .all(|letter| is_kept(letter) || " ,>:*?()".contains(letter));
+    let mut letters = experiment.chars();
+    let is_whole = letters.all(|letter| is_kept(letter) || " ,>:*?()".contains(letter));
     if stem.len() <= NAME_LENGTH && is_whole {
         stem
     } else {

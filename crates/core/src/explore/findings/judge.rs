@@ -1,43 +1,33 @@
 //! Applies the rules to the trace of an experiment, and sums up its measurements.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
-use crate::explore::experiments::experiment::Experiment;
-use crate::explore::experiments::script::Phase;
-use crate::explore::experiments::writer::Writer;
-use crate::explore::lab::trace::Trace;
-use crate::explore::results::{Severity, Trial};
-use crate::explore::rules::rule::{Breach, Purpose, Rule};
-use crate::explore::{rules, symptoms};
+use super::upgrade::judge::{doubt_stage, judge_stage, measure_stage};
+use crate::explore::model::{Experiment, Observation, Phase, Trace, Trial};
+use crate::explore::rules::{self, Purpose, Rule, Symptom};
+use crate::explore::scripts::writer::Writer;
 
-#[derive(Clone)]
-pub(in crate::explore) struct Symptom {
-    pub rule: &'static Rule,
-    pub breach: Breach,
-}
-
-impl Symptom {
-    /// A few words, such as "does not recover".
-    pub fn describe(&self) -> String {
-        let Self { rule, breach } = self;
-        match breach.severity {
-            Severity::Damage => symptoms::describe_damage(rule.word, breach.damaged_writes),
-            Severity::Delay => {
-                symptoms::describe_delay(rule.word, breach.lasted, breach.is_lower_bound)
-            }
-        }
+/// Why the run says nothing about `experiment`.
+pub(crate) fn find_doubt(experiment: &Experiment, trace: &Trace) -> Option<String> {
+    match experiment.stage {
+        Some(_) => doubt_stage(trace),
+        None => trace.find_doubt(),
     }
 }
 
 /// The worst come first.
-pub(in crate::explore) fn find_symptoms(
+pub(crate) fn find_symptoms(
     writer: &Writer<'_>,
     experiment: &Experiment,
     purpose: Purpose,
     trace: &Trace,
 ) -> Vec<Symptom> {
-    if trace.find_doubt().is_some() {
+    if find_doubt(experiment, trace).is_some() {
         return Vec::new();
+    }
+    if let Some(stage) = &experiment.stage {
+        return Vec::from_iter(judge_stage(stage, trace, writer.stages().window));
     }
     let judge = |rule: &&'static Rule| {
         let case = writer.case(rule, experiment, purpose);
@@ -53,20 +43,18 @@ pub(in crate::explore) fn find_symptoms(
         let fails = writer.stack.settings.fails_on(rule.word, breach.severity);
         std::cmp::Reverse((breach.severity, fails))
     });
-    let mut families = Vec::new();
-    symptoms.retain(|symptom| {
-        let is_first = !families.contains(&symptom.rule.family);
-        families.push(symptom.rule.family);
-        is_first
-    });
+    let mut families = HashSet::new();
+    symptoms.retain(|symptom| families.insert(symptom.rule.family));
     symptoms
 }
 
-/// Whether a flaky check or an overloaded workstation could explain a symptom.
-pub(in crate::explore) fn needs_control(trace: &Trace, usual_check: Duration) -> bool {
-    let mut probes = [Phase::Watch, Phase::Recovery]
-        .into_iter()
-        .filter_map(|phase| trace.repetitions(phase));
+/// Whether a flaky check, an overloaded workstation or the delays of a stage could explain a symptom.
+pub(crate) fn needs_control(experiment: &Experiment, trace: &Trace, usual_check: Duration) -> bool {
+    if let Some(stage) = &experiment.stage {
+        return !stage.controls.is_empty() && trace.failed_phase() == Some(Phase::Fault);
+    }
+    let probes = [Phase::Watch, Phase::Recovery].map(|phase| trace.repetitions(phase));
+    let mut probes = probes.into_iter().flatten();
     let has_rare_failures = probes.any(|runs| runs.relapses > 1 && runs.failures * 5 < runs.runs);
     let was_slow_before = trace.repetitions(Phase::Health).is_some_and(|runs| {
         Duration::from_micros(runs.slowest) > 3 * usual_check + Duration::from_secs(1)
@@ -74,57 +62,41 @@ pub(in crate::explore) fn needs_control(trace: &Trace, usual_check: Duration) ->
     has_rare_failures || was_slow_before
 }
 
-pub(in crate::explore) fn summarize(
-    experiment: &Experiment,
-    subject: &str,
-    trace: &Trace,
-    symptoms: &[Symptom],
-) -> Trial {
+/// The register adds the broken rules.
+pub(crate) fn summarize(experiment: &Experiment, seen: &Observation) -> Trial {
+    let trace = &seen.trace;
     let during = trace.repetitions(Phase::Watch);
     let after = trace.repetitions(Phase::Recovery);
-    let recovered_at = after
-        .filter(|runs| runs.passed)
-        .and_then(|runs| runs.recovered_at);
-    let outage = during
-        .zip(after)
-        .zip(recovered_at)
-        .map(|((during, after), recovered_at)| {
-            let end = during.passing_since.unwrap_or(after.began);
-            let in_fault = during.first_failure.map_or(0, |first| end - first);
-            in_fault + after.first_failure.map_or(0, |first| recovered_at - first)
-        });
-    let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
-    let breaches = || symptoms.iter().map(|symptom| &symptom.breach);
-    let has_damage = breaches().any(|breach| breach.severity == Severity::Damage);
-    let longest = breaches().map(|breach| breach.lasted).max();
-    Trial {
-        omissions: Vec::new(),
+    let recovery = after.and_then(|runs| Some((runs, runs.recovered_at.filter(|_| runs.passed)?)));
+    let outage = during.zip(recovery).map(|(during, (after, recovered_at))| {
+        let end = during.passing_since.unwrap_or(after.began);
+        let in_fault = during.first_failure.map_or(0, |first| end - first);
+        in_fault + after.first_failure.map_or(0, |first| recovered_at - first)
+    });
+    let mut trial = Trial {
         name: experiment.name(),
-        subject: Some(subject.into()),
+        subject: Some(seen.subject.clone()),
         target: experiment.row(),
-        fault: experiment.scenario.fault.into(),
+        fault: experiment.fault().into(),
         variation: experiment.variation().into(),
         services: experiment.cast.services().cloned().collect(),
-        broken: symptoms
-            .iter()
-            .map(|symptom| symptom.rule.word.into())
-            .collect(),
-        symptoms: symptoms
-            .iter()
-            .map(|symptom| (symptom.rule.word.into(), symptom.describe()))
-            .collect(),
-        delay: longest
-            .filter(|_| !has_damage)
-            .map(|time| seconds(time.as_micros() as u64)),
-        undecided: trace.find_doubt(),
-        outage: outage.map(seconds),
-        recovery: after
-            .zip(recovered_at)
-            .map(|(runs, end)| seconds(end - runs.began)),
+        undecided: find_doubt(experiment, trace),
+        outage: outage.map(to_seconds),
+        recovery: recovery.map(|(runs, end)| to_seconds(end - runs.began)),
         noticed: during.iter().chain(&after).any(|runs| runs.failures > 0),
         restarted: trace.has_restarts(),
         survived: during.map(|runs| runs.passing_since.is_some()),
         points: trace.sweep().map(|sweep| sweep.reached),
-        seconds: seconds(trace.took.as_micros() as u64),
+        seconds: to_seconds(trace.took.as_micros() as u64),
+        ..Trial::default()
+    };
+    if let Some(stage) = &experiment.stage {
+        trial.outage = measure_stage(stage, trace, &mut trial).map(to_seconds);
     }
+    trial
+}
+
+/// Rounds to a tenth.
+pub(crate) fn to_seconds(micros: u64) -> f64 {
+    (micros as f64 / 1e5).round() / 10.0
 }

@@ -3,15 +3,15 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use crate::explore::experiments::experiment::{Effect, Experiment};
-use crate::explore::results::{Exploration, Finding, Severity};
-use crate::explore::rules::rule::Rule;
-use crate::explore::rules::{self, are_related};
+use crate::explore::model::{
+    Effect, Experiment, Exploration, Finding, Severity, Stack, UPGRADE_FAULTS,
+};
+use crate::explore::rules::{self, Rule, are_related};
 use crate::explore::scenarios::RECREATE;
 use crate::timeline::work::{Message, MessageFault, Piece};
 
 /// The kinds of `experiment` and of all its milder forms.
-pub(in crate::explore) fn list_included(experiment: &Experiment) -> BTreeSet<String> {
+pub(crate) fn list_included(experiment: &Experiment) -> BTreeSet<String> {
     let mut kinds = BTreeSet::from([experiment.kind()]);
     let mut pending = if experiment.cast.has_group() {
         experiment.list_parts()
@@ -27,7 +27,7 @@ pub(in crate::explore) fn list_included(experiment: &Experiment) -> BTreeSet<Str
 }
 
 /// The services whose loss can have broken `rule`.
-pub(super) fn list_lost(experiment: &Experiment, rule: &Rule) -> BTreeSet<String> {
+pub(crate) fn list_lost(experiment: &Experiment, rule: &Rule) -> BTreeSet<String> {
     let mut lost = experiment.lost_services();
     // It also loses its own servers, or their connections time out.
     if experiment.scenario.effect == Effect::Silences && !rule.is_about_service {
@@ -38,12 +38,8 @@ pub(super) fn list_lost(experiment: &Experiment, rule: &Rule) -> BTreeSet<String
 }
 
 /// Whether `experiment` would probably only show known damage again.
-pub(in crate::explore) fn is_predicted(results: &Exploration, experiment: &Experiment) -> bool {
-    let all = results
-        .findings
-        .iter()
-        .chain(&results.accepted)
-        .chain(&results.unconfirmed);
+pub(crate) fn is_predicted(results: &Exploration, experiment: &Experiment) -> bool {
+    let all = results.list_known().chain(&results.unconfirmed);
     let mut known =
         all.filter(|finding| finding.severity() == Severity::Damage && !finding.is_about_service());
     let included = LazyCell::new(|| list_included(experiment));
@@ -55,14 +51,19 @@ pub(in crate::explore) fn is_predicted(results: &Exploration, experiment: &Exper
     })
 }
 
+impl Stack {
+    /// Whether `new` belongs to the `known` finding. An accepted one must not take another bug.
+    pub(crate) fn may_merge(&self, known: &Finding, new: &Finding) -> bool {
+        known.explains(new) && (!self.accepts(known) || self.accepts(new) || known.covers(new))
+    }
+}
+
 impl Exploration {
     /// Whether the experiment `name` has run without breaking `rule` or a related one.
-    pub(in crate::explore) fn has_passed(&self, name: &str, rule: &str) -> bool {
+    pub(crate) fn has_passed(&self, name: &str, rule: &str) -> bool {
         self.experiments.iter().any(|trial| {
-            let mut broken = trial.broken.iter();
-            trial.name == name
-                && trial.undecided.is_none()
-                && !broken.any(|other| are_related(other, rule))
+            let is_broken = trial.broken.iter().any(|other| are_related(other, rule));
+            trial.name == name && trial.has_result() && !is_broken
         })
     }
 }
@@ -79,7 +80,7 @@ impl Finding {
     }
 
     /// Whether both may have one cause, so that their confirmations should not run at the same time.
-    pub(in crate::explore) fn is_near(&self, other: &Self) -> bool {
+    pub(crate) fn is_near(&self, other: &Self) -> bool {
         are_related(&self.rule, &other.rule)
             && (!self.causes.is_disjoint(&other.causes)
                 || self.includes(other)
@@ -87,21 +88,24 @@ impl Finding {
     }
 
     /// Whether its experiment has the fault of `other`, or a harsher form of it.
-    pub(in crate::explore) fn includes(&self, other: &Self) -> bool {
+    pub(crate) fn includes(&self, other: &Self) -> bool {
         self.evidence.includes.contains(&other.evidence.kind)
             && (self.cumulative || !other.cumulative)
     }
 
     /// Whether the evidence shows that `new` is another symptom of this bug.
-    pub(in crate::explore) fn explains(&self, new: &Self) -> bool {
+    pub(crate) fn explains(&self, new: &Self) -> bool {
         if !self.is_near(new) || self.severity() < new.severity() {
             return false;
         }
         if self.reproducer == new.reproducer {
             return true;
         }
-        let own = &self.evidence;
-        let other = &new.evidence;
+        // Each stage of an upgrade answers a question of its own.
+        if UPGRADE_FAULTS.contains(&&*self.fault) {
+            return false;
+        }
+        let (own, other) = (&self.evidence, &new.evidence);
         // Release d0ead41d stored no evidence.
         if own.kind.is_empty() || other.kind.is_empty() {
             return self.fault == new.fault;
@@ -138,24 +142,32 @@ impl Finding {
             && (has_same_lines || !own.hazards.is_disjoint(&other.hazards))
     }
 
-    /// One bug damages work at several messages and under several faults, so few differences keep two findings apart.
+    /// One bug damages work at several messages and under several faults. But a client that crashes cannot handle
+    /// the error of a cut, so it has bugs of its own.
     fn explains_work(&self, new: &Self) -> bool {
         if self.has_lost_finished_work() != new.has_lost_finished_work() {
             return false;
         }
+        let own_restarts = &self.evidence.restarted;
+        let new_restarts = &new.evidence.restarted;
         match (self.find_culprit(), new.find_culprit()) {
             (Some((MessageFault::Cut, own)), Some((MessageFault::Cut, other))) => {
                 own.client == other.client
             }
             // The exact fault makes the better reproducer, and so does the milder one.
             (None, Some(_)) | (_, Some((MessageFault::Cut, _))) => false,
-            _ => true,
+            (Some((MessageFault::Cut, own)), other) if new_restarts.contains(&own.client) => {
+                let [first, second] =
+                    [self, new].map(|finding| Some(finding.sweep.as_ref()?.culprit?.message));
+                other.is_some_and(|(_, other)| own == other) && first == second
+            }
+            _ => own_restarts.is_empty() || !own_restarts.is_disjoint(new_restarts),
         }
     }
 
     /// Whether accepting this finding also accepts `new`, which it explains, although `accept` does not fit that.
     /// A wrong answer would hide a bug, so this needs more evidence than a merge.
-    pub(in crate::explore) fn covers(&self, new: &Self) -> bool {
+    pub(crate) fn covers(&self, new: &Self) -> bool {
         let own = &self.evidence;
         let other = &new.evidence;
         let is_harsher_form = new.includes(self) && own.is_distinct == other.is_distinct;
@@ -185,10 +197,9 @@ impl Finding {
     }
 
     /// Whether a store has forgotten what it once showed. That needs no exact moment.
-    pub(in crate::explore) fn has_lost_finished_work(&self) -> bool {
-        self.work
-            .iter()
-            .any(|piece| piece.was_complete && piece.counts.contains(&0))
+    pub(crate) fn has_lost_finished_work(&self) -> bool {
+        let mut pieces = self.work.iter();
+        pieces.any(|piece| piece.was_complete && piece.counts.contains(&0))
     }
 
     fn find_culprit(&self) -> Option<(MessageFault, &Message)> {
@@ -198,13 +209,13 @@ impl Finding {
     }
 
     /// Takes the experiments and the symptoms of a finding that it explains.
-    pub(in crate::explore) fn absorb(&mut self, other: &Self) {
+    pub(crate) fn absorb(&mut self, other: &Self) {
         self.add_experiments(other);
         self.evidence.errors.extend(&other.evidence.errors);
     }
 
     /// Takes the experiments of a finding that it explains, and the item of `accept` that they need.
-    pub(in crate::explore) fn add_experiments(&mut self, other: &Self) {
+    pub(crate) fn add_experiments(&mut self, other: &Self) {
         self.shown_by.extend(other.shown_by.clone());
         // The item of a group may name an innocent service.
         let is_narrow = other.causes.is_subset(&self.causes);
@@ -292,6 +303,36 @@ mod tests {
             restart.absorb(&loss(fault, &["stop"], [0, 0]));
         }
         assert_eq!(restart.accept, "{fault: stop}, {fault: recreate}");
+    }
+
+    #[test]
+    fn crash_of_a_client_is_another_bug_than_a_cut_at_another_message() {
+        let at = |fault: &str, message: usize| {
+            let call =
+                json!({"client": "worker", "server": "db", "is_reply": true, "label": "reply"});
+            let culprit = json!({"message": message, "fault": fault});
+            let mut finding = loss(fault, &[], [0, 0]);
+            finding.sweep =
+                from_value(json!({"messages": [call, call], "culprit": culprit})).unwrap();
+            finding.evidence.restarted = match fault {
+                "kill-client" => ["worker".into()].into(),
+                "kill-server" => ["db".into()].into(),
+                _ => [].into(),
+            };
+            finding
+        };
+        let cut = at("cut", 0);
+        assert!(cut.explains(&at("kill-client", 0)) && cut.explains(&at("kill-server", 1)));
+        assert!(!cut.explains(&at("kill-client", 1)));
+        assert!(!at("kill-client", 1).explains(&at("kill-server", 1)));
+    }
+
+    #[test]
+    fn stages_of_an_upgrade_keep_their_own_findings() {
+        let first = finding("mixed", &[], 1, &[]);
+        let mut second = first.clone();
+        second.reproducer = "another stage".into();
+        assert!(!first.explains(&second));
     }
 
     #[test]

@@ -1,16 +1,15 @@
-//! From a broken rule to a finding.
+//! From a run to a finding. Nothing here touches a machine or a file.
 //!
-//! `judge` applies the rules to a run, and `describe` makes a suspicion of each breach. The `register` drops
-//! those that `merge` explains by a known finding, and keeps the others until a copy is free. The
-//! `confirmation` then tries their `variants` on new machines, and adds the `caveats`. `unrepeated` files what no
-//! variant has shown again. `contract` first rules out a mistake in `--read`.
+//! `judge` applies the rules to a run, and `describe` makes a finding of each breach, with the words of `symptoms` and
+//! its `caveats`. The `register` files it, unless `merge` explains it by a known one. `contract` has the errors for a
+//! mistake in `--read`. `coverage` draws the conclusions from all experiments, and `upgrade` those for a deployment.
 
 pub(super) mod caveats;
-pub(super) mod confirmation;
 pub(super) mod contract;
+pub(super) mod coverage;
 pub(super) mod describe;
 pub(super) mod judge;
 pub(super) mod merge;
 pub(super) mod register;
-pub(super) mod unrepeated;
-mod variants;
+mod symptoms;
+pub(super) mod upgrade;

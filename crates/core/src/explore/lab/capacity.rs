@@ -8,7 +8,7 @@ use tokio::time::Instant;
 /// Docker has addresses for 31 networks, and a project can have several.
 const MAX_COPIES: usize = 12;
 /// The load is the mean over at least this time.
-pub(in crate::explore) const SAMPLE_TIME: Duration = Duration::from_secs(4);
+pub(crate) const SAMPLE_TIME: Duration = Duration::from_secs(4);
 /// A copy is added if the processors would then be busy for at most this share of the time.
 const TARGET_LOAD: f64 = 0.9;
 /// A copy is removed after so many samples in a row with this load. Slow services would break rules.
@@ -22,7 +22,7 @@ const RESERVED_MEMORY: u64 = 512 << 20;
 
 /// The counters of the workstation at one moment.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::explore) struct Reading {
+pub(crate) struct Reading {
     busy_ticks: u64,
     all_ticks: u64,
     /// In bytes.
@@ -42,9 +42,7 @@ impl Reading {
         let columns = stat.lines().next()?.split_whitespace().skip(1).take(8);
         let ticks: Vec<u64> = columns.map(str::parse).collect::<Result<_, _>>().ok()?;
         let all_ticks: u64 = ticks.iter().sum();
-        let available = memory
-            .lines()
-            .find_map(|line| line.strip_prefix("MemAvailable:"))?;
+        let (_, available) = memory.split_once("MemAvailable:")?;
         let kibibytes: u64 = available.split_whitespace().next()?.parse().ok()?;
         Some(Self {
             busy_ticks: all_ticks - ticks.get(3)? - ticks.get(4)?,
@@ -63,7 +61,7 @@ impl Reading {
 
 /// The time for which the workstation was overloaded during one run.
 #[derive(Default)]
-pub(in crate::explore) struct LoadMeter {
+pub(crate) struct LoadMeter {
     /// The counters follow the real clock, even if that of the run is simulated.
     last: Option<(Reading, std::time::Instant)>,
     overloaded: Duration,
@@ -99,7 +97,8 @@ impl LoadMeter {
     }
 }
 
-pub(in crate::explore) struct Capacity {
+pub(crate) struct Capacity {
+    /// So many may be busy. Those that only wait do not count.
     pub copies: usize,
     /// The most that the memory allows.
     pub max_copies: usize,
@@ -113,15 +112,15 @@ pub(in crate::explore) struct Capacity {
 impl Capacity {
     /// The readings are from before the first copy started, and from now.
     pub fn new(empty: Reading, with_one: Reading) -> Self {
-        let used = empty
-            .available_memory
-            .saturating_sub(with_one.available_memory);
+        let free = with_one.available_memory;
+        let used = empty.available_memory.saturating_sub(free);
         // A copy grows while it works.
         let copy_memory = used.max(LEAST_COPY_MEMORY) * 3 / 2;
-        let spare = with_one.available_memory.saturating_sub(RESERVED_MEMORY);
+        let spare = free.saturating_sub(RESERVED_MEMORY);
+        let max_copies = MAX_COPIES.min(1 + (spare / copy_memory) as usize);
         Self {
-            copies: 1,
-            max_copies: MAX_COPIES.min(1 + (spare / copy_memory) as usize),
+            copies: max_copies.min(2),
+            max_copies,
             copy_memory,
             last: with_one,
             overloaded_samples: 0,
@@ -133,11 +132,10 @@ impl Capacity {
     pub fn update(&mut self, reading: Reading) {
         let load = reading.load_since(&self.last);
         self.last = reading;
-        self.overloaded_samples = if load >= OVERLOAD {
-            self.overloaded_samples + 1
-        } else {
-            0
-        };
+        self.overloaded_samples += 1;
+        if load < OVERLOAD {
+            self.overloaded_samples = 0;
+        }
         if self.overloaded_samples >= OVERLOADED_SAMPLES {
             self.copies = self.copies.saturating_sub(1).max(1);
             self.overloaded_samples = 0;
@@ -156,7 +154,7 @@ impl Capacity {
 }
 
 /// The number of copies where nothing can be measured.
-pub(in crate::explore) fn guess_copies() -> usize {
+pub(crate) fn guess_copies() -> usize {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     (processors / 2).clamp(1, 4)
 }

@@ -1,13 +1,15 @@
-//! Runs scripts on copies of the cluster.
+//! Runs jobs on copies of the cluster. It knows no scenario and no rule.
 //!
-//! The `template` makes a kitchen file of a script, without its `secrets` if that is a reproducer. A `copy` runs it,
-//! the `record` stores the run, and the `trace` and `output` keep what the rules and findings need. `capacity`
-//! decides how many copies run, and measures the load.
+//! The `workspace` opens the project, also at its `old_release`, and `tooling` reads how it is deployed. The `template`
+//! makes a kitchen file of a script, without its `secrets` if that is a reproducer. A `copy` runs it, and tells the
+//! `journal`, which has the `record`. `capacity` measures the load.
 
 pub(super) mod capacity;
 pub(super) mod copy;
-pub(super) mod output;
+pub(super) mod journal;
+mod old_release;
 pub(super) mod record;
 mod secrets;
 pub(super) mod template;
-pub(super) mod trace;
+mod tooling;
+pub(super) mod workspace;

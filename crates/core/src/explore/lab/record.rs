@@ -11,17 +11,17 @@ use banquet_sdk::{CaseStatus, TestCase};
 use banquet_system::{Secrets, private};
 use jiff::Timestamp;
 
+use super::workspace::Workspace;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};
-use crate::explore::results::{Exploration, Finding};
-use crate::explore::stack::Stack;
+use crate::explore::model::{Exploration, Finding, Observation};
 use crate::record::{Keep, Runs, Writer, late_secrets};
 use crate::state;
-use crate::timeline::{Entry, Timeline};
+use crate::timeline::Timeline;
 use crate::verdict::Verdict;
 use crate::verdict::progress::Progress;
 use crate::verdict::text::count_of;
 
-pub(in crate::explore) struct Record {
+pub(crate) struct Record {
     writer: Writer,
     timeline: Timeline,
     secrets: Secrets,
@@ -36,24 +36,20 @@ pub(in crate::explore) struct Record {
 
 impl Record {
     pub fn begin(
-        stack: &Stack,
+        workspace: &Workspace,
         id: &RunId,
         (runs, keep): &(Runs, Keep),
         part: Option<(usize, usize)>,
     ) -> io::Result<Self> {
-        let (cluster, version) = (&stack.cluster, env!("CARGO_PKG_VERSION"));
-        let suffix = part
-            .map(|(number, of)| format!(" ({number}/{of})"))
-            .unwrap_or_default();
-        let (directory, title) = (
-            runs.directory().join(id.as_str()),
-            format!("{}{suffix}", cluster.name),
-        );
+        let (cluster, version) = (&workspace.stack.cluster, env!("CARGO_PKG_VERSION"));
+        let suffix = part.map_or(String::new(), |(number, of)| format!(" ({number}/{of})"));
+        let directory = runs.directory().join(id.as_str());
+        let title = format!("{}{suffix}", cluster.name);
         let writer = runs.begin(id, version, Timestamp::now(), keep);
         let mut record = Self {
             writer: writer.map_err(|error| state::Error::name_written(&directory, error))?,
-            timeline: Timeline::new(Some(directory.clone()), stack.session.secrets().clone()),
-            secrets: stack.session.secrets().clone(),
+            timeline: Timeline::new(Some(directory.clone()), workspace.secrets().clone()),
+            secrets: workspace.secrets().clone(),
             progress: Progress::default(),
             title: title.clone(),
             subjects: HashSet::new(),
@@ -68,16 +64,13 @@ impl Record {
             platforms: vec![cluster.platform.clone()],
         });
         if let Some((number, of)) = part {
-            let subjects = (1..=of)
-                .map(|it| format!("{} ({it}/{of})", cluster.name))
-                .collect();
-            record.add(EventKind::Partitioned {
-                shard: Shard {
-                    number,
-                    of,
-                    subjects,
-                },
-            });
+            let names = (1..=of).map(|own| format!("{} ({own}/{of})", cluster.name));
+            let shard = Shard {
+                number,
+                of,
+                subjects: names.collect(),
+            };
+            record.add(EventKind::Partitioned { shard });
         }
         record.add(EventKind::SubjectStarted {
             subject: title,
@@ -129,9 +122,9 @@ impl Record {
         self.write(&event);
     }
 
-    pub(crate) fn add_entries(&self, name: &str, entries: &[Entry]) {
-        for entry in entries {
-            self.timeline.append(name, entry);
+    pub(crate) fn add_timeline(&self, seen: &Observation) {
+        for entry in &seen.trace.entries {
+            self.timeline.append(&seen.subject, entry);
         }
     }
 
@@ -145,27 +138,22 @@ impl Record {
     pub fn finish(&mut self, results: &Exploration, duration: Duration) -> io::Result<()> {
         let (subject, cause) = (self.title.clone(), results.cause());
         for warning in results.warnings.clone() {
-            self.add(EventKind::PassedWeakly {
-                subject: subject.clone(),
-                warning,
-            });
+            let subject = subject.clone();
+            self.add(EventKind::PassedWeakly { subject, warning });
         }
         for (number, finding) in (1..).zip(&results.findings) {
             self.add_finding(number, finding);
         }
-        let message = results.error.as_ref().map_or_else(
-            || count_of(results.findings.len(), "finding"),
-            |it| it.message.clone(),
-        );
+        let error = results.error.as_ref().map(|error| error.message.clone());
+        let message = error.unwrap_or(count_of(results.findings.len(), "finding"));
         let verdict = RunVerdict {
             passed: cause.is_none(),
             cause,
             failed: Vec::from_iter(cause.map(|_| subject.clone())),
             skipped: Vec::new(),
         };
-        let outcome = cause.map_or(Outcome::Passed, |it| {
-            Outcome::Failed(Failure::new(it, message))
-        });
+        let failure = cause.map(|cause| Failure::new(cause, message));
+        let outcome = failure.map_or(Outcome::Passed, Outcome::Failed);
         self.add(EventKind::SubjectFinished {
             subject,
             outcome,
@@ -191,12 +179,8 @@ impl Record {
             instance: None,
             step: vec![number],
         };
-        let title = format!(
-            "{} {} (rule `{}`)",
-            finding.members.join(" "),
-            finding.describe_symptom(),
-            finding.rule
-        );
+        let (members, symptom) = (finding.members.join(" "), finding.describe_symptom());
+        let title = format!("{members} {symptom} (rule `{}`)", finding.rule);
         let failure = Failure::new(Cause::Verify, &finding.message)
             .hint(format!("Reproducer: {}", finding.reproducer));
         let case = TestCase::new(&finding.fault, CaseStatus::Failed);
@@ -219,20 +203,15 @@ impl Record {
     }
 
     fn add(&mut self, kind: EventKind) {
-        self.write(&Event {
-            at: Timestamp::now(),
-            kind,
-        });
+        let at = Timestamp::now();
+        self.write(&Event { at, kind });
     }
 
     fn write(&mut self, event: &Event) {
         self.progress.event(event);
         if self.error.is_none() {
-            self.error = self
-                .writer
-                .event(event)
-                .and_then(|()| self.writer.secure())
-                .err();
+            let written = self.writer.event(event);
+            self.error = written.and_then(|()| self.writer.secure()).err();
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::Session;
 /// A longer password is not a part of a word by chance.
 const LONGEST_WORD: usize = 8;
 
-pub(super) struct HiddenValue {
+pub(crate) struct HiddenValue {
     /// The secret as it is written in the text, which may be an encoded form.
     value: String,
     variable: String,
@@ -54,7 +54,7 @@ impl HiddenValue {
 }
 
 /// The secrets of one reproducer.
-pub(super) struct HiddenValues {
+pub(crate) struct HiddenValues {
     secrets: Secrets,
     pub values: Vec<HiddenValue>,
 }

@@ -10,32 +10,23 @@ use serde_json::{Value, json};
 use super::secrets::HiddenValues;
 use crate::config::reproducer::{EXPERIMENT_FILE, FORMAT, FORMAT_KEY};
 use crate::config::{self, Problem};
-use crate::explore::experiments::script::{Line, needs_memory_volumes};
-use crate::explore::experiments::step::{Step, write_one_or_list};
+use crate::explore::model::{Block, DIRECTORY, Line, needs_memory_volumes, write_one_or_list};
 use crate::matrix::{Cluster, list_setup};
 use crate::{Session, SessionOptions};
 
-/// The directory of the reproducers, relative to the project.
-pub(in crate::explore) const DIRECTORY: &str = ".kitchen/explore";
 /// The kitchen file of the running experiment. It is still there after a crash.
 pub const UNFINISHED_FILE: &str = EXPERIMENT_FILE;
 /// The same file without steps, for a Compose project. It stays, so that `gc` finds the images.
 pub const PROJECT_FILE: &str = ".kitchen/explore/project.yml";
 /// The results for `--resume`.
-pub(in crate::explore) const LAST_FILE: &str = ".kitchen/explore/last.json";
+pub(crate) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 /// The keys of steps whose values come from the user: commands and releases.
 const COMMAND_KEYS: [&str; 5] = ["command", "write", "read", "release", "to"];
 
-/// The settings of Compose that differ between the files of one exploration.
-#[derive(Clone, Copy, Default)]
-pub(in crate::explore) struct Layout {
-    pub has_memory_volumes: bool,
-}
-
 /// A kitchen file without its steps.
 #[derive(Clone)]
-pub(in crate::explore) struct Template {
+pub(crate) struct Template {
     /// The keys of `based_on`, if the cluster is one of the user's file.
     based_on: Option<Vec<(&'static str, Value)>>,
     /// The key `compose`, if the cluster has services.
@@ -44,8 +35,6 @@ pub(in crate::explore) struct Template {
     declared_secrets: Vec<String>,
     /// The words of the release at which the cluster starts. Empty if the file names none.
     pub release: Vec<String>,
-    /// The number of the user's own steps that run first.
-    pub inherited: usize,
     options: SessionOptions,
 }
 
@@ -57,18 +46,11 @@ impl Template {
 
     pub fn based_on(options: SessionOptions, project: &Session, cluster: &Cluster) -> Self {
         let config = project.configuration();
-        let file = config
-            .files
-            .project
-            .strip_prefix(&config.root)
-            .unwrap_or(&config.files.project);
+        let path = &config.files.project;
+        let file = path.strip_prefix(&config.root).unwrap_or(path);
         let setup = list_setup(&cluster.steps);
-        let has_services = cluster
-            .members
-            .iter()
-            .any(|member| member.is_compose_service());
+        let has_services = cluster.members.iter().any(|own| own.is_compose_service());
         Self {
-            inherited: 0,
             release: Vec::new(),
             based_on: Some(vec![
                 ("file", json!(file.to_string_lossy())),
@@ -106,16 +88,15 @@ impl Template {
             based_on: None,
             compose: Some(keys),
             declared_secrets: declared.unwrap_or_default(),
-            inherited: 0,
             release: Vec::new(),
             options,
         })
     }
 
     /// All before the steps.
-    fn render_head(&self, layout: Layout, quote_command: QuoteCommand<'_>) -> String {
+    fn render_head(&self, has_memory_volumes: bool, quote_command: QuoteCommand<'_>) -> String {
         let mut compose = self.compose.clone();
-        if let Some(keys) = compose.as_mut().filter(|_| layout.has_memory_volumes) {
+        if let Some(keys) = compose.as_mut().filter(|_| has_memory_volumes) {
             keys["volumes"] = json!("memory");
         }
         let compose = compose.map(|keys| format!("compose: {}\n", to_yaml(&keys)));
@@ -141,17 +122,17 @@ impl Template {
         head + "  steps:\n"
     }
 
-    fn render(&self, steps: &[(&Line, Value)], layout: Layout) -> String {
-        let mut text = self.render_head(layout, &quote) + &render_lines(steps, &quote);
-        if steps.is_empty() {
+    fn render(&self, steps: &[Line], has_memory_volumes: bool) -> String {
+        let mut text = self.render_head(has_memory_volumes, &quote) + &render_lines(steps, &quote);
+        if !steps.iter().any(Line::is_used) {
             text += "  - sleep 1ms\n";
         }
         text
     }
 
     /// Opens the project with a kitchen file that has these steps.
-    pub fn open(&self, steps: &[(&Line, Value)], layout: Layout) -> Result<Session, config::Error> {
-        self.write(UNFINISHED_FILE, &self.render(steps, layout))
+    pub fn open(&self, steps: &[Line], has_memory_volumes: bool) -> Result<Session, config::Error> {
+        self.write(UNFINISHED_FILE, &self.render(steps, has_memory_volumes))
             .map_err(|error| Problem::error(error.to_string()))?;
         let mut options = self.options.clone();
         options.configuration.project = Some(PathBuf::from(UNFINISHED_FILE));
@@ -161,18 +142,14 @@ impl Template {
 
     /// Call it before the first machine is made.
     pub fn begin(&self) -> std::io::Result<()> {
-        match self.based_on {
-            Some(_) => {
-                remove_if_exists(&self.options.configuration.root.join(PROJECT_FILE)).map(drop)
-            }
-            None => {
-                let comment = "# Not a test. With this file, `list`, `destroy` and `gc` find the machines of an exploration.\n";
-                self.write(
-                    PROJECT_FILE,
-                    &(comment.to_owned() + &self.render(&[], Layout::default())),
-                )
-            }
+        if self.based_on.is_some() {
+            return remove_if_exists(&self.options.configuration.root.join(PROJECT_FILE)).map(drop);
         }
+        let comment = "# Not a test. With this file, `list`, `destroy` and `gc` find the machines of an exploration.\n";
+        self.write(
+            PROJECT_FILE,
+            &format!("{comment}{}", self.render(&[], false)),
+        )
     }
 
     /// Call it when the exploration has no machines.
@@ -186,12 +163,12 @@ impl Template {
         &self,
         path: &str,
         title: &str,
-        steps: &[(&Line, Value)],
+        steps: &[Line],
         session: &Session,
     ) -> std::io::Result<()> {
         let mut commands: Vec<&str> = self.release.iter().map(String::as_str).collect();
-        for (_, step) in steps {
-            list_commands(step, &mut commands);
+        for line in steps {
+            list_commands(&line.step, false, &mut commands);
         }
         let stem = path.trim_end_matches(".yml");
         let hidden = HiddenValues::find(session, &commands, stem);
@@ -206,10 +183,7 @@ impl Template {
                 self.write(file, value)?;
             }
         }
-        let layout = Layout {
-            has_memory_volumes: needs_memory_volumes(steps.iter().map(|(line, _)| *line)),
-        };
-        text += &self.render_head(layout, &quote_command);
+        text += &self.render_head(needs_memory_volumes(steps), &quote_command);
         for row in render_lines(steps, &quote_command).split_inclusive('\n') {
             if row.trim_start().starts_with('#') {
                 text += &session.secrets().mask(row);
@@ -230,17 +204,17 @@ impl Template {
 }
 
 /// The steps beside writers become the `steps` of their block.
-fn render_lines(steps: &[(&Line, Value)], quote_command: QuoteCommand<'_>) -> String {
+fn render_lines(steps: &[Line], quote_command: QuoteCommand<'_>) -> String {
     let mut text = String::new();
     let mut indent = "";
-    for (line, step) in steps {
-        if line.step == Step::EndWriters {
+    for line in steps.iter().filter(|line| line.is_used()) {
+        if line.block == Block::Ends {
             indent = "";
             continue;
         }
-        let own = comment("  ", &line.comment) + &step_to_lines(step, quote_command);
+        let own = comment("  ", &line.comment) + &step_to_lines(&line.step, quote_command);
         text.extend(own.lines().flat_map(|row| [indent, row, "\n"]));
-        if matches!(line.step, Step::BeginWriters(..)) {
+        if line.block == Block::Begins {
             text += "    steps:\n";
             indent = "  ";
         }
@@ -255,20 +229,18 @@ fn comment(indent: &str, text: &str) -> String {
 }
 
 /// Adds the user's commands in `value`, each once.
-fn list_commands<'a>(value: &'a Value, commands: &mut Vec<&'a str>) {
-    for key in COMMAND_KEYS {
-        let items = value[key]
-            .as_array()
-            .map_or(std::slice::from_ref(&value[key]), Vec::as_slice);
-        for command in items.iter().filter_map(Value::as_str) {
-            if !commands.contains(&command) {
-                commands.push(command);
+fn list_commands<'a>(value: &'a Value, is_command: bool, commands: &mut Vec<&'a str>) {
+    match value {
+        Value::String(text) if is_command && !commands.contains(&&**text) => commands.push(text),
+        Value::Array(items) => items
+            .iter()
+            .for_each(|item| list_commands(item, is_command, commands)),
+        Value::Object(entries) => {
+            for (key, inner) in entries {
+                list_commands(inner, COMMAND_KEYS.contains(&&**key), commands);
             }
         }
-    }
-    let entries = value.as_object().into_iter().flat_map(|map| map.values());
-    for inner in entries.chain(value.as_array().into_iter().flatten()) {
-        list_commands(inner, commands);
+        _ => {}
     }
 }
 
@@ -280,12 +252,12 @@ fn step_to_lines(step: &Value, quote_command: QuoteCommand<'_>) -> String {
     let background = &step["during"];
     match step["steps"].as_array() {
         Some(steps) if steps.len() > 1 && !background.is_null() => {
-            let head = to_yaml_with(background, quote_command);
-            let mut lines = vec![format!("  - during: {head}"), "    steps:".into()];
+            let head = to_yaml_of_key("during", background, quote_command);
+            let mut text = format!("  - during: {head}\n    steps:\n");
             for inner in steps {
-                lines.push(format!("    - {}", step_to_yaml(inner, quote_command)));
+                text += &format!("    - {}\n", step_to_yaml(inner, quote_command));
             }
-            lines.join("\n") + "\n"
+            text
         }
         _ => format!("  - {}\n", step_to_yaml(step, quote_command)),
     }
@@ -298,47 +270,30 @@ fn step_to_yaml(step: &Value, quote_command: QuoteCommand<'_>) -> String {
     match entries[..] {
         [(key, line)] if key == "step" => to_yaml(line),
         [(key, value)] => format!("{key}: {}", to_yaml_of_key(key, value, quote_command)),
-        _ => to_yaml_with(step, quote_command),
+        _ => to_yaml_of_key("", step, quote_command),
     }
 }
 
 fn to_yaml(value: &Value) -> String {
-    to_yaml_with(value, &quote)
+    to_yaml_of_key("", value, &quote)
 }
 
 /// One line of YAML, without the entries that are null.
-fn to_yaml_with(value: &Value, quote_command: QuoteCommand<'_>) -> String {
+fn to_yaml_of_key(key: &str, value: &Value, quote_command: QuoteCommand<'_>) -> String {
+    let write = |key: &str, inner| to_yaml_of_key(key, inner, quote_command);
     match value {
+        Value::String(command) if COMMAND_KEYS.contains(&key) => quote_command(command),
         Value::String(text) => quote(text),
         Value::Array(items) => {
-            let items: Vec<String> = items
-                .iter()
-                .map(|item| to_yaml_with(item, quote_command))
-                .collect();
+            let items: Vec<String> = items.iter().map(|item| write(key, item)).collect();
             format!("[{}]", items.join(", "))
         }
         Value::Object(entries) => {
-            let entries = entries.iter().filter(|(_, value)| !value.is_null());
-            let entries: Vec<String> = entries
-                .map(|(key, value)| format!("{key}: {}", to_yaml_of_key(key, value, quote_command)))
-                .collect();
-            format!("{{{}}}", entries.join(", "))
+            let used = entries.iter().filter(|(_, inner)| !inner.is_null());
+            let pairs = used.map(|(key, inner)| format!("{}: {}", quote(key), write(key, inner)));
+            format!("{{{}}}", Vec::from_iter(pairs).join(", "))
         }
         other => other.to_string(),
-    }
-}
-
-fn to_yaml_of_key(key: &str, value: &Value, quote_command: QuoteCommand<'_>) -> String {
-    match value {
-        Value::String(command) if COMMAND_KEYS.contains(&key) => quote_command(command),
-        Value::Array(items) if COMMAND_KEYS.contains(&key) => {
-            let items: Vec<String> = items
-                .iter()
-                .map(|item| to_yaml_of_key(key, item, quote_command))
-                .collect();
-            format!("[{}]", items.join(", "))
-        }
-        _ => to_yaml_with(value, quote_command),
     }
 }
 

@@ -3,22 +3,17 @@
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use serde_json::json;
 
 use super::rule::{Breach, Case, Rule};
-use crate::explore::experiments::experiment::Effect;
-use crate::explore::experiments::script::{Line, Phase, Script};
-use crate::explore::experiments::step::{Probe, Step};
-use crate::explore::lab::trace::Trace;
-use crate::explore::results::Severity;
+use crate::explore::model::{Effect, Phase, Script, Severity, Trace, lenient, seconds};
 use crate::timeline::Repetitions;
 
 /// A check that sends a further request at least this often is polling, and gets its answers.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const LEAST_POLLS: u64 = 3;
-/// The writers ask from the same place as the check. Each run may send a head and a body.
-const MESSAGES_OF_WRITE: u64 = 2;
 
-pub(in crate::explore) static ANSWERS: Rule = Rule {
+pub(crate) static ANSWERS: Rule = Rule {
     word: "answers",
     key: "answers",
     family: "answers",
@@ -39,39 +34,35 @@ fn applies(case: &Case<'_>) -> bool {
     let is_behind_entrance = match experiment.scenario.effect {
         // The restart of the server shows the same hangs as an early start.
         Effect::Replaces | Effect::Reorders => false,
-        Effect::Overloads | Effect::AtMessages(_) => false,
+        Effect::Overloads | Effect::Splits | Effect::AtMessages(_) => false,
         // A delay adds up over round trips. That is a hang only if it is small, and the check is quick.
-        Effect::SlowsLink if !experiment.is_long() || case.has_slow_check() => false,
+        Effect::SlowsLink if !experiment.is_long() || case.steps.has_slow_check() => false,
         Effect::CutsLink | Effect::SlowsLink => cast.target.is_requested,
         _ => {
             cast.targets().all(|target| !target.is_entrance)
                 && cast.targets().any(|target| target.is_requested)
         }
     };
-    case.has_check && experiment.has_requests && is_behind_entrance
+    case.has_check() && experiment.has_requests && is_behind_entrance
 }
 
 fn add_steps(case: &Case<'_>, script: &mut Script) {
-    let length = case.experiment.length();
-    let probe = if case.is_search() {
+    let keys = if case.is_search() {
         // The request runs to its end, so that its time is known.
-        Probe::lenient(length, case.usual_check + case.window())
+        lenient(case.steps.usual_check + case.window())
     } else {
-        Probe {
-            count: case.runs(2),
-            allows_hangs: false,
-            ..Probe::lenient(length, case.hang_limit)
-        }
+        json!({"count": case.runs(2), "limit": seconds(case.hang_limit), "allow_errors": true})
     };
+    let probe = case.steps.probe(case.experiment.length(), keys);
     let comment = "Rule `answers`: the check may fail, but it must not hang.";
-    let line = Line::new(Phase::Watch, comment, Step::Probe(probe));
+    let line = Phase::Watch.line(probe).explain(comment);
     script.watch.get_or_insert(line);
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
     let measured = trace.repetitions(Phase::Watch)?;
     let lasted = Duration::from_micros(measured.slowest);
-    if lasted < case.hang_limit || was_polling(trace, measured) {
+    if lasted < case.hang_limit || was_polling(case, trace, measured) {
         return None;
     }
     // The probe of a failover ends a check that hangs.
@@ -79,10 +70,8 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
     let lasted = Duration::from_secs(lasted.as_secs());
     let event = case.experiment.describe();
     let bound = if is_lower_bound { "more than " } else { "" };
-    let message = format!(
-        "During {event}, the check hangs for {bound}{}.",
-        time(lasted)
-    );
+    let length = time(lasted);
+    let message = format!("During {event}, the check hangs for {bound}{length}.");
     Some(Breach {
         is_lower_bound,
         ..Breach::delay(message, lasted)
@@ -90,13 +79,12 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
 }
 
 /// Whether the check waited for a job, and asked again and again.
-fn was_polling(trace: &Trace, measured: &Repetitions) -> bool {
-    let usual_runs = trace
-        .repetitions(Phase::Health)
-        .map_or(1, |usual| usual.runs);
+fn was_polling(case: &Case<'_>, trace: &Trace, measured: &Repetitions) -> bool {
+    let usual_runs = trace.repetitions(Phase::Health).map_or(1, |all| all.runs);
     let usual_requests = trace.count_requests(Phase::Health) / u64::from(usual_runs.max(1));
+    // The writers ask from the same place as the check.
     let expected = usual_requests * u64::from(measured.runs)
-        + MESSAGES_OF_WRITE * trace.count_writes(Phase::Watch);
+        + case.write_messages * trace.count_writes(Phase::Watch);
     let polls = trace.count_requests(Phase::Watch).saturating_sub(expected);
     let intervals = measured.slowest / POLL_INTERVAL.as_micros() as u64;
     polls >= intervals.max(LEAST_POLLS)

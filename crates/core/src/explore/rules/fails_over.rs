@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use serde_json::json;
 
 use super::rule::{Breach, Case, Rule};
-use crate::explore::experiments::script::{Line, Phase, Script};
-use crate::explore::experiments::step::{Probe, Step};
-use crate::explore::lab::trace::{Trace, last_error, time_to_recover};
+use crate::explore::model::{Phase, Script, Trace, last_error, seconds, time_to_recover};
 
-pub(in crate::explore) static FAILS_OVER: Rule = Rule {
+pub(crate) static FAILS_OVER: Rule = Rule {
     word: "fails-over",
     key: "fails_over",
     family: "answers",
@@ -19,7 +18,7 @@ pub(in crate::explore) static FAILS_OVER: Rule = Rule {
     phase: Phase::Watch,
     is_about_service: true,
     applies: |case| {
-        case.has_check && case.experiment.has_requests && case.experiment.takes_one_replica()
+        case.has_check() && case.experiment.has_requests && case.experiment.takes_one_replica()
     },
     add_steps,
     judge,
@@ -31,19 +30,18 @@ fn add_steps(case: &Case<'_>, script: &mut Script) {
     if !case.is_search() {
         length = length.max(case.limit);
     }
-    let probe = Probe {
-        within: Some(case.window()),
+    let keys = json!({
+        "within": seconds(case.window()),
         // Only some requests reach a replica.
-        count: case.runs(5),
-        length: Some(length),
-        limit: Some(case.hang_limit),
-        allows_hangs: true,
-        may_fail: case.is_search(),
-        ..Probe::default()
-    };
+        "count": case.runs(5),
+        "limit": seconds(case.hang_limit),
+        "allow_hangs": true,
+    });
+    let mut probe = case.steps.probe(length, keys);
+    probe["allow_failure"] = json!(case.is_search().then_some(true));
     let window = time(case.window());
     let comment = format!("Rule `fails-over`: the other replicas take over within {window}.");
-    script.watch = Some(Line::new(Phase::Watch, comment, Step::Probe(probe)));
+    script.watch = Some(Phase::Watch.line(probe).explain(comment));
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {

@@ -1,11 +1,13 @@
 //! One file for each rule, and `rule` with what they share. Of the broken rules of one family, only the
-//! first in [`ALL`] counts.
+//! first in [`ALL`] counts. `limits` reads their times from the settings, and `promises` has the rules of an upgrade.
 
 mod answers;
 mod fails_over;
+mod limits;
+pub(super) mod promises;
 mod recovers;
 mod returns;
-pub(super) mod rule;
+mod rule;
 mod stops;
 mod work;
 
@@ -13,9 +15,8 @@ pub(super) use answers::ANSWERS;
 pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
 pub(super) use returns::{RETURNS, list_crashed};
-pub(super) use work::KEEPS;
-
-use self::rule::Rule;
+pub(super) use rule::{Breach, Case, Purpose, Rule, Symptom, describe_event};
+pub(super) use work::{KEEPS, ONCE};
 
 pub(super) static ALL: &[&Rule] = &[
     &returns::RETURNS,
@@ -28,12 +29,13 @@ pub(super) static ALL: &[&Rule] = &[
     &work::AGREES,
 ];
 
-pub(super) fn find(word: &str) -> Option<&'static Rule> {
-    ALL.iter().copied().find(|rule| rule.word == word)
+pub(crate) fn find(word: &str) -> Option<&'static Rule> {
+    let mut rules = ALL.iter().chain(&promises::ALL).copied();
+    rules.find(|rule| rule.word == word)
 }
 
 /// Whether one bug commonly breaks either rule, depending on timing.
-pub(super) fn are_related(first: &str, second: &str) -> bool {
+pub(crate) fn are_related(first: &str, second: &str) -> bool {
     let family = |word| find(word).map_or(word, |rule| rule.family);
     family(first) == family(second)
 }

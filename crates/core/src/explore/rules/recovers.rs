@@ -3,20 +3,19 @@
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use serde_json::{Value, json};
 
 use super::rule::{Breach, Case, Purpose, Rule};
-use super::work;
-use crate::explore::experiments::script::{Line, Phase, Script};
-use crate::explore::experiments::step::{Probe, Step};
-use crate::explore::lab::trace::{Trace, last_error, time_to_recover};
-use crate::explore::results::Severity;
+use crate::explore::model::{
+    Phase, Script, Severity, Trace, last_error, seconds, time_to_recover, wait_for_ports,
+};
 use crate::timeline::work::ProblemKind;
 
 /// The time for which the check must pass.
 const STEADY: Duration = Duration::from_secs(2);
 const THOROUGHLY_STEADY: Duration = Duration::from_secs(5);
 
-pub(in crate::explore) static RECOVERS: Rule = Rule {
+pub(crate) static RECOVERS: Rule = Rule {
     word: "recovers",
     key: "recovers",
     family: "recovers",
@@ -30,29 +29,24 @@ pub(in crate::explore) static RECOVERS: Rule = Rule {
 };
 
 fn add_steps(case: &Case<'_>, script: &mut Script) {
-    let window = case.window();
-    if case.has_check {
-        let comment = format!(
-            "Rule `recovers`: the check passes steadily within {}.",
-            time(window)
-        );
-        let probe = Step::Probe(write_probe(case));
-        script
-            .aftermath
-            .push(Line::new(Phase::Recovery, comment, probe));
-    } else if let Some(members) = case.members_with_ports.clone() {
-        let comment = "Rule `recovers`: the ports answer again.";
-        let wait = Step::WaitForPorts {
-            members,
-            timeout: window,
-        };
-        script
-            .aftermath
-            .push(Line::new(Phase::Recovery, comment, wait));
-    }
+    let (step, promise) = match &case.members_with_ports {
+        _ if case.has_check() => {
+            let promise = format!("the check passes steadily within {}", time(case.window()));
+            (write_probe(case), promise)
+        }
+        Some(members) => (
+            wait_for_ports(members, case.window()),
+            "the ports answer again".into(),
+        ),
+        None => return,
+    };
+    let comment = format!("Rule `recovers`: {promise}.");
+    script
+        .aftermath
+        .push(Phase::Recovery.line(step).explain(comment));
 }
 
-fn write_probe(case: &Case<'_>) -> Probe {
+fn write_probe(case: &Case<'_>) -> Value {
     let steady = if case.is_search() && !case.experiment.is_long() {
         STEADY
     } else {
@@ -63,57 +57,44 @@ fn write_probe(case: &Case<'_>) -> Probe {
         Purpose::Reproduce(Severity::Damage) => (case.window() / 4).max(case.hang_limit),
         _ => case.hang_limit,
     };
-    Probe {
-        within: Some(case.window()),
-        count: case.runs(5),
-        length: Some(steady.max(case.experiment.least_aftermath)),
-        limit: Some(limit),
-        allows_hangs: true,
-        ..Probe::default()
-    }
+    let keys = json!({
+        "within": seconds(case.window()),
+        "count": case.runs(5),
+        "limit": seconds(limit),
+        "allow_hangs": true,
+    });
+    case.steps
+        .probe(steady.max(case.experiment.least_aftermath), keys)
 }
 
 fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
-    if let Some(breach) = work::judge(case, trace, ProblemKind::Unavailable) {
+    if let Some(breach) = super::work::judge(case, trace, ProblemKind::Unavailable) {
         return Some(breach);
     }
     let event = case.experiment.describe();
     let window = time(case.window());
+    let fail = |subject: &str| case.unfinished(format!("After {event}, {subject} {window} later."));
     let measured = trace.repetitions(Phase::Recovery);
-    let breach = match measured {
-        Some(measured) if !measured.passed => {
-            let subject = if measured.relapses > 1 {
-                "some checks still fail"
-            } else {
-                "the check still fails"
-            };
-            case.unfinished(format!("After {event}, {subject} {window} later."))
+    let has_failed = trace.failed_phase() == Some(Phase::Recovery);
+    let lasted = measured.map_or(trace.time_of(Phase::Recovery), time_to_recover);
+    let mut breach = match measured {
+        Some(runs) if !runs.passed && runs.relapses > 1 => fail("some checks still fail"),
+        Some(runs) if !runs.passed => fail("the check still fails"),
+        None if has_failed && !case.has_check() => {
+            let members = trace.failed_members.clone();
+            let breach = fail(&format!(
+                "a port of {} is still closed",
+                members.join(" and ")
+            ));
+            Breach { members, ..breach }
         }
-        None if trace.failed_phase() == Some(Phase::Recovery) && !case.has_check => Breach {
-            members: trace.failed_members.clone(),
-            ..case.unfinished(format!(
-                "After {event}, a port of {} is still closed {window} later.",
-                trace.failed_members.join(" and ")
-            ))
-        },
-        _ if trace.failed_phase() == Some(Phase::Recovery) => return None,
+        _ if has_failed || lasted <= case.limit => return None,
         _ => {
-            let lasted = measured.map_or(trace.time_of(Phase::Recovery), time_to_recover);
-            if lasted <= case.limit {
-                return None;
-            }
-            let message = format!(
-                "After {event}, the cluster needs {} to recover.",
-                time(lasted)
-            );
+            let needs = time(lasted);
+            let message = format!("After {event}, the cluster needs {needs} to recover.");
             Breach::delay(message, lasted)
         }
     };
-    if breach.severity == Severity::Delay && trace.may_have_awaited_restart() {
-        return None;
-    }
-    Some(Breach {
-        error: measured.and_then(last_error),
-        ..breach
-    })
+    breach.error = measured.and_then(last_error);
+    (breach.severity == Severity::Damage || !trace.may_have_awaited_restart()).then_some(breach)
 }

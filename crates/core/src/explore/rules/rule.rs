@@ -2,15 +2,10 @@
 
 use std::time::Duration;
 
-use crate::explore::experiments::experiment::Experiment;
-use crate::explore::experiments::script::{Phase, Script};
-use crate::explore::lab::trace::Trace;
-use crate::explore::results::Severity;
+use crate::explore::model::{Experiment, Phase, Script, Severity, Steps, Trace};
+use crate::timeline::work::{Problem, Sweep};
 
-/// A slower check runs fewer times.
-const SLOW_CHECK: Duration = Duration::from_secs(3);
-
-pub(in crate::explore) struct Rule {
+pub(crate) struct Rule {
     pub word: &'static str,
     /// Its key in `rules`.
     pub key: &'static str,
@@ -63,7 +58,7 @@ impl Rule {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::explore) enum Purpose {
+pub(crate) enum Purpose {
     /// The steps measure, and go on after a broken rule if they can.
     Search,
     /// The steps fail if the rule is broken this badly.
@@ -83,18 +78,18 @@ impl Purpose {
 }
 
 /// One experiment, as one rule sees it.
-pub(in crate::explore) struct Case<'a> {
+pub(crate) struct Case<'a> {
     pub experiment: &'a Experiment,
     pub purpose: Purpose,
     /// A longer failure breaks the rule.
     pub limit: Duration,
     /// A longer failure is damage.
     pub patience: Duration,
-    pub has_check: bool,
+    pub steps: Steps<'a>,
     /// The services with ports, which stand in for a missing check.
     pub members_with_ports: Option<String>,
-    /// The time of the slowest check without a fault, in whole seconds.
-    pub usual_check: Duration,
+    /// The messages that one run of `write` sends.
+    pub write_messages: u64,
     /// A check that takes longer hangs.
     pub hang_limit: Duration,
 }
@@ -110,25 +105,14 @@ impl Case<'_> {
         self.purpose.window(self.limit, self.patience)
     }
 
-    /// Names the experiment, or the fault and the message at which its sweep has failed.
-    pub(crate) fn describe_event(&self, trace: &Trace) -> String {
-        trace
-            .describe_culprit()
-            .unwrap_or_else(|| self.experiment.describe())
-    }
-
-    pub(crate) fn has_slow_check(&self) -> bool {
-        self.usual_check > SLOW_CHECK
+    pub(crate) fn has_check(&self) -> bool {
+        self.steps.check.is_some()
     }
 
     /// The passes in a row that a probe demands. A reproducer asks twice as often, so that it does not
     /// pass by luck.
     pub fn runs(&self, usual: u32) -> u32 {
-        let count = if self.has_slow_check() {
-            usual.div_ceil(3)
-        } else {
-            usual
-        };
+        let count = self.steps.count_runs(usual);
         if self.is_search() { count } else { 2 * count }
     }
 
@@ -147,10 +131,12 @@ impl Case<'_> {
 }
 
 #[derive(Clone, Debug)]
-pub(in crate::explore) struct Breach {
+pub(crate) struct Breach {
     pub severity: Severity,
     /// A sentence that says what was measured.
     pub message: String,
+    /// For its trial, if the words of its rule would say less.
+    pub words: Option<String>,
     pub lasted: Duration,
     /// Whether the measurement has ended before the failure.
     pub is_lower_bound: bool,
@@ -158,7 +144,10 @@ pub(in crate::explore) struct Breach {
     pub members: Vec<String>,
     /// The last output of the check.
     pub error: Option<String>,
-    pub damaged_writes: usize,
+    /// Its pieces are the damaged work.
+    pub problem: Option<Problem>,
+    /// Set if a fault at one message has caused it.
+    pub sweep: Option<Sweep>,
 }
 
 impl Breach {
@@ -167,11 +156,33 @@ impl Breach {
         Self {
             severity: Severity::Delay,
             message,
+            words: None,
             lasted,
             is_lower_bound: false,
             members: Vec::new(),
             error: None,
-            damaged_writes: 0,
+            problem: None,
+            sweep: None,
         }
     }
+
+    /// A failure that has not ended.
+    pub fn damage(message: String) -> Self {
+        Self {
+            severity: Severity::Damage,
+            ..Self::delay(message, Duration::ZERO)
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct Symptom {
+    pub rule: &'static Rule,
+    pub breach: Breach,
+}
+
+/// Names `experiment`, or the fault and the message at which its `sweep` has failed.
+pub(crate) fn describe_event(experiment: &Experiment, sweep: Option<&Sweep>) -> String {
+    let culprit = sweep.and_then(|sweep| Some(sweep.describe(sweep.culprit?)));
+    culprit.unwrap_or_else(|| experiment.describe())
 }

@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
+use serde_json::{Value, json};
 
 use super::rule::{Breach, Case, Rule};
-use crate::explore::experiments::script::{Phase, Script};
-use crate::explore::experiments::step::Step;
-use crate::explore::lab::trace::Trace;
-use crate::explore::results::Severity;
+use crate::explore::model::{Phase, Script, Severity, Trace};
 use crate::timeline::Observed;
 
-pub(in crate::explore) static STOPS: Rule = Rule {
+pub(crate) static STOPS: Rule = Rule {
     word: "stops",
     key: "stops",
     family: "stops",
@@ -28,17 +26,19 @@ pub(in crate::explore) static STOPS: Rule = Rule {
 fn add_steps(case: &Case<'_>, script: &mut Script) {
     // Every stop writes to the timeline how it ended, so only a reproducer needs other steps.
     if !case.is_search() {
-        demand_grace(&mut script.faults);
+        script.faults.iter_mut().for_each(demand_grace);
     }
 }
 
-fn demand_grace(steps: &mut [Step]) {
-    for step in steps {
-        match step {
-            Step::Stop(members) => *step = Step::GracefulStop(members.clone()),
-            Step::UnderTraffic(inner) => demand_grace(inner),
-            _ => {}
+fn demand_grace(step: &mut Value) {
+    match step {
+        Value::String(text) if text.starts_with("stop ") => {
+            *step =
+                json!({"step": text, "graceful": true, "accept_warnings": ["fault-not-observed"]});
         }
+        Value::Array(steps) => steps.iter_mut().for_each(demand_grace),
+        Value::Object(keys) => keys.values_mut().for_each(demand_grace),
+        _ => {}
     }
 }
 
@@ -57,10 +57,8 @@ fn judge(_: &Case<'_>, trace: &Trace) -> Option<Breach> {
         let force = forced_by.as_ref()?;
         let suite = trace.suite(member)?;
         let took = Duration::from_micros(*took);
-        let message = format!(
-            "{suite} still ran {} after {request}, and needed {force}.",
-            time(took)
-        );
+        let length = time(took);
+        let message = format!("{suite} still ran {length} after {request}, and needed {force}.");
         Some(Breach {
             members: vec![suite.into()],
             ..Breach::delay(message, took)

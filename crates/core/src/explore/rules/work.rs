@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use super::rule::{Breach, Case, Rule};
-use crate::explore::experiments::script::Phase;
-use crate::explore::lab::trace::Trace;
+use super::rule::{Breach, Case, Rule, describe_event};
+use crate::explore::model::{Phase, Trace};
 use crate::timeline::work::ProblemKind;
 
 const REPAIR_TIME: Duration = Duration::from_secs(30);
 
-pub(in crate::explore) static KEEPS: Rule = Rule {
+pub(crate) static KEEPS: Rule = Rule {
     word: "keeps",
     key: "keeps",
     family: "keeps",
@@ -20,7 +19,7 @@ pub(in crate::explore) static KEEPS: Rule = Rule {
     ..Rule::BASE
 };
 
-pub(in crate::explore) static ONCE: Rule = Rule {
+pub(crate) static ONCE: Rule = Rule {
     word: "once",
     key: "once",
     family: "once",
@@ -31,7 +30,7 @@ pub(in crate::explore) static ONCE: Rule = Rule {
     ..Rule::BASE
 };
 
-pub(in crate::explore) static AGREES: Rule = Rule {
+pub(crate) static AGREES: Rule = Rule {
     word: "agrees",
     key: "agrees",
     family: "keeps",
@@ -43,13 +42,11 @@ pub(in crate::explore) static AGREES: Rule = Rule {
     ..Rule::BASE
 };
 
-pub(super) fn judge(case: &Case<'_>, trace: &Trace, kind: ProblemKind) -> Option<Breach> {
-    let problem = trace
-        .work_problem()
-        .filter(|problem| problem.kind == kind)?;
-    let event = case.describe_event(trace);
+pub(crate) fn judge(case: &Case<'_>, trace: &Trace, kind: ProblemKind) -> Option<Breach> {
+    let problem = trace.work_problem().filter(|own| own.kind == kind)?;
+    let event = describe_event(case.experiment, trace.sweep());
     Some(Breach {
-        damaged_writes: problem.count,
+        problem: Some(problem.clone()),
         ..case.unfinished(format!("After {event}, {}.", problem.summary))
     })
 }

@@ -3,21 +3,17 @@
 use std::time::Duration;
 
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario, Writers};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{
+    Effect, Experiment, Form, Hazard, Scenario, Script, Steps, Survey, Writers, sleep,
+};
 
 const LOAD_AFTER_RETURN: Duration = Duration::from_secs(4);
 
-pub(in crate::explore) static BACKLOG: Scenario = Scenario {
+pub(crate) static BACKLOG: Scenario = Scenario {
     fault: "backlog",
     title: "work piles up",
-    describe: |cast, long| match long {
-        "" => format!("the return of {} to a large backlog", cast.target),
-        _ => format!("the return of {} to a very large backlog", cast.target),
-    },
+    event: "the return of {target} to a large backlog",
+    long_event: Some("the return of {target} to a very large backlog"),
     casts: Survey::inner_services,
     steps,
     effect: Effect::Overloads,
@@ -33,10 +29,7 @@ pub(in crate::explore) static BACKLOG: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let members = cast.target.in_step();
-    Script::new(
-        [Step::Stop(members.clone())],
-        [Step::Start(members), Step::Sleep(LOAD_AFTER_RETURN)],
-    )
+fn steps(Experiment { cast, .. }: &Experiment, _: Steps<'_>) -> Script {
+    let repairs = [cast.target.begin("start"), sleep(LOAD_AFTER_RETURN)];
+    Script::new([cast.target.step("stop")], repairs)
 }

@@ -2,23 +2,16 @@
 
 use std::time::Duration;
 
-use super::kill::KILL;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use serde_json::json;
 
-pub(in crate::explore) static KILL_WHILE_BLOCKED: Scenario = Scenario {
+use super::kill::KILL;
+use crate::explore::model::{Experiment, Hazard, Scenario, Script, Steps, Survey};
+
+pub(crate) static KILL_WHILE_BLOCKED: Scenario = Scenario {
     fault: "kill",
     variation: "blocked",
-    suffix: |cast| format!(", waiting for {}", cast.other.name),
-    describe: |cast, _| {
-        format!(
-            "a kill of {} while it waits for {}",
-            cast.target, cast.other
-        )
-    },
+    suffix: ", waiting for {other}",
+    event: "a kill of {target} while it waits for {other}",
     casts: Survey::links,
     steps,
     cost: Duration::from_secs(8),
@@ -29,12 +22,8 @@ pub(in crate::explore) static KILL_WHILE_BLOCKED: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let client = cast.target.in_step();
-    let faults = [
-        Step::Cut(client.clone(), cast.other.in_step()),
-        Step::UnderTraffic(vec![Step::Kill(client.clone())]),
-        Step::Heal,
-    ];
-    Script::new(faults, [Step::Start(client)])
+fn steps(Experiment { cast, .. }: &Experiment, steps: Steps<'_>) -> Script {
+    let client = &cast.target;
+    let kill = steps.under_traffic(vec![client.step("kill")]);
+    Script::new([cast.cut(), kill, json!("heal")], [client.begin("start")])
 }

@@ -3,25 +3,18 @@
 use std::time::Duration;
 
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario, Writers};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{
+    Effect, Experiment, Hazard, Scenario, Script, Steps, Survey, Writers, sleep,
+};
 
 /// A client without a health check needs this time to pass the wait for its server.
 const START_TIME: Duration = Duration::from_secs(3);
 const WRITE_TIME: Duration = Duration::from_secs(2);
 
-pub(in crate::explore) static COLD_START: Scenario = Scenario {
+pub(crate) static COLD_START: Scenario = Scenario {
     fault: "cold-start",
     title: "starts without its server",
-    describe: |cast, long| {
-        format!(
-            "a {long}restart of {} during the first requests of {}",
-            cast.other, cast.target
-        )
-    },
+    event: "a {long}restart of {other} during the first requests of {target}",
     casts: Survey::links,
     steps,
     effect: Effect::Reorders,
@@ -33,15 +26,14 @@ pub(in crate::explore) static COLD_START: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let client = cast.target.in_step();
-    let server = cast.other.in_step();
+fn steps(Experiment { cast, .. }: &Experiment, steps: Steps<'_>) -> Script {
+    let (client, server) = (&cast.target, &cast.other);
     let faults = [
-        Step::Stop(client.clone()),
-        Step::StartAndWait(client),
-        Step::Sleep(START_TIME),
-        Step::Stop(server.clone()),
-        Step::WorkTraffic(WRITE_TIME),
+        client.step("stop"),
+        client.step("start"),
+        sleep(START_TIME),
+        server.step("stop"),
+        steps.with_work().traffic(WRITE_TIME),
     ];
-    Script::new(faults, [Step::Start(server)])
+    Script::new(faults, [server.begin("start")])
 }

@@ -1,24 +1,15 @@
 //! One client loses one server, while all others reach both.
 
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
+use serde_json::json;
 
-pub(in crate::explore) static CUT: Scenario = Scenario {
+use crate::explore::model::{Effect, Experiment, Form, Hazard, Scenario, Script, Survey};
+
+pub(crate) static CUT: Scenario = Scenario {
     fault: "cut",
     title: "link is cut",
-    describe: |cast, long| {
-        format!(
-            "a {long}network outage between {} and {}",
-            cast.target, cast.other
-        )
-    },
+    event: "a {long}network outage between {target} and {other}",
     casts: Survey::links,
-    steps: |cast, _| {
-        let cut = Step::Cut(cast.target.in_step(), cast.other.in_step());
-        Script::new([cut], [Step::Heal])
-    },
+    steps: |Experiment { cast, .. }, _| Script::new([cast.cut()], [json!("heal")]),
     effect: Effect::CutsLink,
     hazards: &[Hazard::Own("timeout")],
     worth: 0.6,

@@ -3,22 +3,21 @@
 use std::time::Duration;
 
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{
+    Effect, Experiment, Form, Hazard, Scenario, Script, Steps, Survey, Timing,
+};
 
-pub(in crate::explore) static EARLY_START: Scenario = Scenario {
+pub(crate) static EARLY_START: Scenario = Scenario {
     fault: "early-start",
     title: "client starts first",
-    describe: |cast, long| format!("a start of {} {long}before {}", cast.target, cast.other),
+    event: "a start of {target} {long}before {other}",
     casts: Survey::links,
     group: |survey| Some((survey.all_links_to_backends()?, Form::Long)),
     steps,
     effect: Effect::Reorders,
-    // The time in which a program that has started can give up. The schedule adds that of its start.
+    // The time in which a program that has started can give up.
     length: Duration::from_secs(5),
+    timing: Timing::AfterStart,
     hazards: &[Hazard::Own("start order")],
     forms: &[Form::Long],
     spare_forms: &[Form::Idle],
@@ -26,13 +25,12 @@ pub(in crate::explore) static EARLY_START: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let client = cast.target.in_step();
-    let server = cast.other.in_step();
+fn steps(Experiment { cast, .. }: &Experiment, _: Steps<'_>) -> Script {
+    let (client, server) = (&cast.target, &cast.other);
     let faults = [
-        Step::Stop(client.clone()),
-        Step::Stop(server.clone()),
-        Step::Start(client),
+        client.step("stop"),
+        server.step("stop"),
+        client.begin("start"),
     ];
-    Script::new(faults, [Step::Start(server)])
+    Script::new(faults, [server.begin("start")])
 }

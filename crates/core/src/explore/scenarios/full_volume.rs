@@ -4,22 +4,23 @@ use std::time::Duration;
 
 use super::backlog::BACKLOG;
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario, Writers};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{
+    Effect, Experiment, FILL_VOLUMES, Hazard, Scenario, Script, Steps, Survey, Writers, during,
+};
 
 /// A file can still grow to the end of its last block, so it takes hundreds of writes until one fails.
 const FULL_TIME: Duration = Duration::from_secs(12);
 const FREE_TIME: Duration = Duration::from_secs(2);
 
-pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
+pub(crate) static FULL_VOLUME: Scenario = Scenario {
     fault: "full-volume",
     title: "disk is full",
-    describe: |cast, _| format!("a full volume of {}", cast.target),
+    event: "a full volume of {target}",
     casts: Survey::stores,
-    steps: |cast, _| Script::new([fill_during(cast, [Step::Traffic(FULL_TIME)])], []),
+    steps: |Experiment { cast, .. }, steps| {
+        let fill = cast.target.step(FILL_VOLUMES);
+        Script::new([during(&fill, [steps.traffic(FULL_TIME)])], [])
+    },
     effect: Effect::Overloads,
     length: FULL_TIME,
     cost: Duration::from_secs(15),
@@ -33,10 +34,10 @@ pub(in crate::explore) static FULL_VOLUME: Scenario = Scenario {
 };
 
 /// A torn file shows only when its program reads it again.
-pub(in crate::explore) static RESTART_ON_FULL_VOLUME: Scenario = Scenario {
+pub(crate) static RESTART_ON_FULL_VOLUME: Scenario = Scenario {
     variation: "restart",
-    suffix: |_| ", restart".into(),
-    describe: |cast, _| format!("a full volume of {} and its restart", cast.target),
+    suffix: ", restart",
+    event: "a full volume of {target} and its restart",
     steps: write_restart,
     length: FULL_TIME.saturating_mul(2),
     cost: Duration::from_secs(20),
@@ -49,20 +50,13 @@ pub(in crate::explore) static RESTART_ON_FULL_VOLUME: Scenario = Scenario {
 
 /// The volume is full twice. A program that appends to its file writes behind a torn record when there is room again.
 /// One that overwrites its file would repair it then, so the second time ends with a stop.
-fn write_restart(cast: &Cast, _: Form) -> Script {
-    let members = cast.target.in_step();
-    let steps = [
-        fill_during(cast, [Step::Traffic(FULL_TIME)]),
-        Step::Traffic(FREE_TIME),
-        fill_during(
-            cast,
-            [Step::Traffic(FULL_TIME), Step::Stop(members.clone())],
-        ),
-        Step::Start(members),
+fn write_restart(Experiment { cast, .. }: &Experiment, steps: Steps<'_>) -> Script {
+    let fill = cast.target.step(FILL_VOLUMES);
+    let faults = [
+        during(&fill, [steps.traffic(FULL_TIME)]),
+        steps.traffic(FREE_TIME),
+        during(&fill, [steps.traffic(FULL_TIME), cast.target.step("stop")]),
+        cast.target.begin("start"),
     ];
-    Script::new(steps, [])
-}
-
-fn fill_during(cast: &Cast, steps: impl Into<Vec<Step>>) -> Step {
-    Step::WithFullVolumes(cast.target.in_step(), steps.into())
+    Script::new(faults, [])
 }

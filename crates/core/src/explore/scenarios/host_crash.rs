@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::kill::KILL;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
+use crate::explore::model::{Form, Hazard, Scenario};
 
-pub(in crate::explore) static HOST_CRASH: Scenario = Scenario {
+pub(crate) static HOST_CRASH: Scenario = Scenario {
     fault: "kill",
     variation: "all",
-    describe: |cast, _| format!("a kill of {}", cast.target),
+    event: "a kill of {target}",
     casts: |_| Vec::new(),
     group: |survey| Some((survey.all_services()?, Form::Plain)),
     steps: KILL.steps,

@@ -3,25 +3,17 @@
 use std::time::Duration;
 
 use super::kill::KILL;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{Experiment, Hazard, Scenario, Script, Steps};
 
 /// The time in which clients notice that a member is gone, and then that it is back.
 const ABSENCE: Duration = Duration::from_secs(2);
 const RETURN: Duration = Duration::from_secs(10);
 
-pub(in crate::explore) static KILL_IN_TURN: Scenario = Scenario {
+pub(crate) static KILL_IN_TURN: Scenario = Scenario {
     fault: "kill",
     variation: "in-turn",
-    suffix: |cast| format!(" after kill {}", cast.other.name),
-    describe: |cast, _| {
-        format!(
-            "a kill of {} that follows a restart of {}",
-            cast.target, cast.other
-        )
-    },
+    suffix: " after kill {other}",
+    event: "a kill of {target} that follows a restart of {other}",
     casts: |survey| [survey.replica_pairs(), survey.ordered_pairs()].concat(),
     steps,
     cost: Duration::from_secs(20),
@@ -31,15 +23,14 @@ pub(in crate::explore) static KILL_IN_TURN: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let first = cast.other.in_step();
-    let second = cast.target.in_step();
+fn steps(Experiment { cast, .. }: &Experiment, steps: Steps<'_>) -> Script {
+    let (first, second) = (&cast.other, &cast.target);
     let faults = [
-        Step::Kill(first.clone()),
-        Step::Traffic(ABSENCE),
-        Step::StartAndWait(first),
-        Step::Traffic(RETURN),
-        Step::Kill(second.clone()),
+        first.step("kill"),
+        steps.traffic(ABSENCE),
+        first.step("start"),
+        steps.traffic(RETURN),
+        second.step("kill"),
     ];
-    Script::new(faults, [Step::Start(second)])
+    Script::new(faults, [second.begin("start")])
 }

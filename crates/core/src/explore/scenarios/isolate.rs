@@ -1,16 +1,18 @@
 //! The members run, but no packet passes between them and the others.
 
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
+use serde_json::json;
 
-pub(in crate::explore) static ISOLATE: Scenario = Scenario {
+use crate::explore::model::{Effect, Experiment, Form, Hazard, Scenario, Script, Survey};
+
+pub(crate) static ISOLATE: Scenario = Scenario {
     fault: "isolate",
     title: "is cut off",
-    describe: |cast, long| format!("a {long}network outage of {}", cast.target),
+    event: "a {long}network outage of {target}",
     casts: Survey::members_with_peers,
-    steps: |cast, _| Script::new([Step::Isolate(cast.target.in_step())], [Step::Heal]),
+    steps: |Experiment { cast, .. }, _| {
+        let partition = format!("partition {} | rest", cast.target.in_step());
+        Script::new([json!(partition)], [json!("heal")])
+    },
     effect: Effect::Silences,
     hazards: &[Hazard::OfClients("timeout"), Hazard::OfClients("no route")],
     worth: 0.6,

@@ -1,10 +1,12 @@
 //! One file for each scenario. Of two experiments that are worth the same, the earlier one in [`ALL`] runs first.
+//! `upgrade` has the experiments of `--upgrade-from`.
 
 mod backlog;
 mod blocked;
 mod cold_start;
 mod cut;
 mod early_start;
+mod failover;
 mod full_volume;
 mod host_crash;
 mod in_turn;
@@ -18,6 +20,7 @@ mod restart;
 mod silent_kill;
 mod slow;
 mod sweep;
+pub(super) mod upgrade;
 mod waiting_work;
 mod while_starting;
 
@@ -25,7 +28,7 @@ pub(super) use new_address::NEW_ADDRESS;
 pub(super) use recreate::RECREATE;
 pub(super) use sweep::SWEEP_CUT;
 
-use super::experiments::experiment::Scenario;
+use crate::explore::model::{Effect, FAILOVER, Scenario};
 
 pub(super) static ALL: &[&Scenario] = &[
     &restart::RESTART,
@@ -45,6 +48,9 @@ pub(super) static ALL: &[&Scenario] = &[
     &in_turn::KILL_IN_TURN,
     &while_starting::KILL_WHILE_STARTING,
     &host_crash::HOST_CRASH,
+    &failover::SPLIT_BRAIN,
+    &failover::FROZEN_LEADER,
+    &failover::RETURNING_LEADER,
     &waiting_work::KILL_WITH_WAITING_WORK,
     &waiting_work::RECREATE_WITH_WAITING_WORK,
     &cold_start::COLD_START,
@@ -74,10 +80,15 @@ pub fn describe_fault(fault: &str) -> &'static str {
     first.map_or("", |scenario| scenario.title)
 }
 
-/// Whether `fault` is tried only with `--write`.
-pub fn needs_work(fault: &str) -> bool {
-    ALL.iter()
-        .any(|scenario| scenario.fault == fault && scenario.needs_work())
+pub(super) fn switches_off(fault: &str) -> bool {
+    let mut own = ALL.iter().filter(|scenario| scenario.fault == fault);
+    own.any(|scenario| scenario.effect == Effect::SwitchesOff)
+}
+
+/// Whether `fault` is tried only with `--write`, or only on a replicated store.
+pub fn is_optional(fault: &str) -> bool {
+    let mut own = ALL.iter().filter(|scenario| scenario.fault == fault);
+    own.all(|scenario| scenario.needs_work() || scenario.variation == FAILOVER)
 }
 
 #[cfg(test)]

@@ -2,20 +2,19 @@
 
 use std::time::Duration;
 
-use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
+use serde_json::json;
 
-pub(in crate::explore) static NEW_ADDRESS: Scenario = Scenario {
+use super::restart::RESTART;
+use crate::explore::model::{Experiment, Form, Hazard, Scenario, Script, Survey};
+
+pub(crate) static NEW_ADDRESS: Scenario = Scenario {
     fault: "new-address",
     title: "gets a new IP",
-    describe: |cast, _| format!("a restart of {} at a new address", cast.target),
+    event: "a restart of {target} at a new address",
     casts: Survey::members,
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        Script::new([Step::StopAndMove(members.clone())], [Step::Start(members)])
+    steps: |Experiment { cast, .. }, _| {
+        let stop = cast.target.step_with("stop", json!({"new_address": true}));
+        Script::new([stop], [cast.target.begin("start")])
     },
     cost: Duration::from_secs(6),
     hazards: &[Hazard::OfClients("stale address")],

@@ -4,44 +4,24 @@ use std::time::Duration;
 
 use super::kill::KILL;
 use super::pause::PAUSE;
-use crate::explore::experiments::experiment::{Effect, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{Cast, Effect, Experiment, Hazard, Scenario, Script, Survey};
 
-pub(in crate::explore) static KILL_BOTH: Scenario = Scenario {
+pub(crate) static KILL_BOTH: Scenario = Scenario {
     fault: "kill",
-    describe: |cast, _| {
-        format!(
-            "a kill of {} together with a kill of {}",
-            cast.target, cast.other
-        )
-    },
+    event: "a kill of {target} together with a kill of {other}",
     casts: Survey::related_pairs,
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        with_kill(cast, Step::Kill(members.clone()), Step::Start(members))
-    },
+    steps: |Experiment { cast, .. }, _| with_kill(cast, "kill", "start"),
     // They come back in any order.
     hazards: &[TWO_FAULTS, Hazard::Own("start order")],
     milder: |cast| vec![KILL.on(&cast.target), KILL.on(&cast.other)],
     ..PAIR
 };
 
-pub(in crate::explore) static PAUSE_AND_KILL: Scenario = Scenario {
+pub(crate) static PAUSE_AND_KILL: Scenario = Scenario {
     fault: "pause",
-    describe: |cast, _| {
-        format!(
-            "a pause of {} together with a kill of {}",
-            cast.target, cast.other
-        )
-    },
+    event: "a pause of {target} together with a kill of {other}",
     casts: Survey::ordered_pairs,
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        with_kill(cast, Step::Pause(members.clone()), Step::Resume(members))
-    },
+    steps: |Experiment { cast, .. }, _| with_kill(cast, "pause", "resume"),
     hazards: &[TWO_FAULTS],
     milder: |cast| vec![PAUSE.on(&cast.target), KILL.on(&cast.other)],
     ..PAIR
@@ -51,17 +31,16 @@ const TWO_FAULTS: Hazard = Hazard::Own("two faults");
 
 const PAIR: Scenario = Scenario {
     variation: "pair",
-    suffix: |cast| format!(" with kill {}", cast.other.name),
+    suffix: " with kill {other}",
     effect: Effect::TakesBoth,
     cost: Duration::from_secs(7),
     worth: 0.05,
     ..Scenario::BASE
 };
 
-fn with_kill(cast: &Cast, fault: Step, repair: Step) -> Script {
-    let other = cast.other.in_step();
+fn with_kill(Cast { target, other }: &Cast, fault: &str, repair: &str) -> Script {
     Script::new(
-        [fault, Step::Kill(other.clone())],
-        [Step::Start(other), repair],
+        [target.step(fault), other.step("kill")],
+        [other.begin("start"), target.begin(repair)],
     )
 }

@@ -1,18 +1,15 @@
 //! The programs stand still, while their kernel accepts connections.
 
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
+use crate::explore::model::{Effect, Experiment, Form, Hazard, Scenario, Script};
 
-pub(in crate::explore) static PAUSE: Scenario = Scenario {
+pub(crate) static PAUSE: Scenario = Scenario {
     fault: "pause",
     title: "freezes",
-    describe: |cast, long| format!("a {long}pause of {}", cast.target),
+    event: "a {long}pause of {target}",
     // Their sessions and leases expire meanwhile.
     group: |survey| Some((survey.all_inner_clients()?, Form::Long)),
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        Script::new([Step::Pause(members.clone())], [Step::Resume(members)])
+    steps: |Experiment { cast, .. }, _| {
+        Script::new([cast.target.step("pause")], [cast.target.begin("resume")])
     },
     effect: Effect::Silences,
     hazards: &[Hazard::OfClients("timeout"), Hazard::Own("freeze")],

@@ -1,20 +1,14 @@
-//! A new machine with the same volumes. Anonymous volumes are dropped, as `down` and `up` do.
+//! A new machine with the same volumes.
 
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
+use crate::explore::model::{Effect, Experiment, Form, Hazard, Scenario, Script};
 
-pub(in crate::explore) static RECREATE: Scenario = Scenario {
+pub(crate) static RECREATE: Scenario = Scenario {
     fault: "recreate",
     title: "is replaced",
-    describe: |cast, _| {
-        format!(
-            "the replacement of {} by a new machine with the same volumes",
-            cast.target
-        )
-    },
-    steps: |cast, _| Script::new([Step::Recreate(cast.target.in_step())], []),
+    event: "the replacement of {target} by a new machine with the same volumes",
+    steps: |Experiment { cast, .. }, steps| Script::new([steps.recreate(&cast.target)], []),
+    replaces_machines: true,
     effect: Effect::Replaces,
     hazards: &[Hazard::Own("data outside of a volume")],
     // Each deployment does it. A store may lose its data, and an application may forget that it has migrated.

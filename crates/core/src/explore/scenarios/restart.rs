@@ -1,16 +1,13 @@
 //! A plain restart, as every deployment and every update of the host causes.
 
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
+use crate::explore::model::{Experiment, Form, Hazard, Scenario, Script};
 
-pub(in crate::explore) static RESTART: Scenario = Scenario {
+pub(crate) static RESTART: Scenario = Scenario {
     fault: "stop",
     title: "restarts",
-    describe: |cast, _| format!("a restart of {}", cast.target),
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        Script::new([Step::Stop(members.clone())], [Step::Start(members)])
+    event: "a restart of {target}",
+    steps: |Experiment { cast, .. }, _| {
+        Script::new([cast.target.step("stop")], [cast.target.begin("start")])
     },
     hazards: &[Hazard::Own("restart")],
     // It happens every day, and most other scenarios include it.

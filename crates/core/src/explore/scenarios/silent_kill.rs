@@ -1,22 +1,17 @@
 //! A power cut, of which the peers hear nothing.
 
-use super::kill::KILL;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
+use serde_json::json;
 
-pub(in crate::explore) static SILENT_KILL: Scenario = Scenario {
+use super::kill::KILL;
+use crate::explore::model::{Experiment, Form, Hazard, Scenario, Script};
+
+pub(crate) static SILENT_KILL: Scenario = Scenario {
     fault: "silent-kill",
     title: "loses power",
-    describe: |cast, long| {
-        format!(
-            "a {long}power cut of {} that closes no connection",
-            cast.target
-        )
-    },
-    steps: |cast, _| {
-        let members = cast.target.in_step();
-        Script::new([Step::SilentKill(members.clone())], [Step::Start(members)])
+    event: "a {long}power cut of {target} that closes no connection",
+    steps: |Experiment { cast, .. }, _| {
+        let kill = cast.target.step_with("kill", json!({"silent": true}));
+        Script::new([kill], [cast.target.begin("start")])
     },
     hazards: &[Hazard::OfClients("dead connection")],
     // A request would make the dead connection fail.

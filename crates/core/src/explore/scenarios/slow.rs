@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use crate::explore::experiments::experiment::{Effect, Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use serde_json::json;
 
-pub(in crate::explore) static SLOW: Scenario = Scenario {
+use crate::explore::model::{
+    Cast, Effect, Experiment, Form, Hazard, Scenario, Script, Survey, seconds,
+};
+
+pub(crate) static SLOW: Scenario = Scenario {
     fault: "slow",
     title: "link is slow",
-    describe: |cast, long| format!("a {long}delay between {} and {}", cast.target, cast.other),
+    event: "a {long}delay between {target} and {other}",
     casts: Survey::links,
     group: |survey| Some((survey.all_links_to_backends()?, Form::Long)),
-    steps: |cast, form| match form {
+    steps: |Experiment { cast, form, .. }, _| match form {
         // Requests must still succeed, so that queues and limits come under pressure.
         Form::Long => delay_answers(cast, Duration::from_millis(200)),
         _ => delay_answers(cast, Duration::from_millis(500)),
@@ -28,13 +28,13 @@ pub(in crate::explore) static SLOW: Scenario = Scenario {
 };
 
 /// The answers arrive after most clients have given up.
-pub(in crate::explore) static VERY_SLOW: Scenario = Scenario {
+pub(crate) static VERY_SLOW: Scenario = Scenario {
     fault: "slow",
     variation: "severe",
-    suffix: |_| ", severe".into(),
-    describe: |cast, _| format!("a severe delay between {} and {}", cast.target, cast.other),
+    suffix: ", severe",
+    event: "a severe delay between {target} and {other}",
     casts: Survey::links,
-    steps: |cast, _| delay_answers(cast, Duration::from_secs(6)),
+    steps: |Experiment { cast, .. }, _| delay_answers(cast, Duration::from_secs(6)),
     effect: Effect::SlowsLink,
     length: Duration::from_secs(7),
     hazards: &[Hazard::Own("timeout"), Hazard::Own("late answers")],
@@ -43,7 +43,6 @@ pub(in crate::explore) static VERY_SLOW: Scenario = Scenario {
 };
 
 fn delay_answers(cast: &Cast, by: Duration) -> Script {
-    let from = cast.other.in_step();
-    let to = cast.target.in_step();
-    Script::new([Step::Delay { from, to, by }], [Step::Heal])
+    let link = format!("delay {} > {}", cast.other.in_step(), cast.target.in_step());
+    Script::new([json!({"step": link, "by": seconds(by)})], [json!("heal")])
 }

@@ -2,22 +2,17 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::kill::KILL;
-use crate::explore::experiments::experiment::{
-    Effect, Experiment, Form, Hazard, Scenario, Writers,
+use crate::explore::model::{
+    Cast, Effect, Experiment, Form, Hazard, Scenario, Script, Steps, Survey, Writers, seconds,
 };
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
-use crate::explore::experiments::work::{SweepKeys, WorkLimits};
 use crate::timeline::work::MessageFault;
 
-pub(in crate::explore) static SWEEP_CUT: Scenario = Scenario {
+pub(crate) static SWEEP_CUT: Scenario = Scenario {
     fault: "sweep-cut",
     title: "cut at each message",
-    describe: |cast, _| describe(cast, MessageFault::Cut),
-    steps: |cast, _| write_sweep(cast, MessageFault::Cut),
     effect: Effect::AtMessages(MessageFault::Cut),
     cost: Duration::from_secs(8),
     hazards: &[Hazard::Own("lost message")],
@@ -27,11 +22,9 @@ pub(in crate::explore) static SWEEP_CUT: Scenario = Scenario {
     ..SWEEP
 };
 
-pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
+pub(crate) static SWEEP_HOLD: Scenario = Scenario {
     fault: "sweep-hold",
     title: "each reply is held",
-    describe: |cast, _| describe(cast, MessageFault::Hold),
-    steps: |cast, _| write_sweep(cast, MessageFault::Hold),
     effect: Effect::AtMessages(MessageFault::Hold),
     hazards: &[Hazard::Own("late reply")],
     worth: 6.5,
@@ -39,25 +32,21 @@ pub(in crate::explore) static SWEEP_HOLD: Scenario = Scenario {
     ..SWEEP
 };
 
-pub(in crate::explore) static SWEEP_CLIENT: Scenario = Scenario {
+pub(crate) static SWEEP_CLIENT: Scenario = Scenario {
     fault: "sweep-client",
     title: "client crashes at each message",
-    describe: |cast, _| describe(cast, MessageFault::KillClient),
     casts: Survey::links_between_services,
-    steps: |cast, _| write_sweep(cast, MessageFault::KillClient),
     effect: Effect::AtMessages(MessageFault::KillClient),
     hazards: &[Hazard::Own("crash of a client")],
     worth: 12.0,
     chance: |request, cast| request.rate_client(cast),
-    milder: |cast| vec![sweep_with_cuts(cast), KILL.on(&cast.target)],
+    milder: |cast| vec![KILL.on(&cast.target)],
     ..SWEEP
 };
 
-pub(in crate::explore) static SWEEP_SERVER: Scenario = Scenario {
+pub(crate) static SWEEP_SERVER: Scenario = Scenario {
     fault: "sweep-server",
     title: "server crashes at each message",
-    describe: |cast, _| describe(cast, MessageFault::KillServer),
-    steps: |cast, _| write_sweep(cast, MessageFault::KillServer),
     effect: Effect::AtMessages(MessageFault::KillServer),
     hazards: &[Hazard::Own("crash of a server")],
     milder: |cast| vec![sweep_with_cuts(cast), KILL.on(&cast.other)],
@@ -65,7 +54,9 @@ pub(in crate::explore) static SWEEP_SERVER: Scenario = Scenario {
 };
 
 const SWEEP: Scenario = Scenario {
+    event: "at each message between {target} and {other}",
     casts: Survey::links_of_work,
+    steps: write_sweep,
     cost: Duration::from_secs(25),
     // Plain faults beside writers show many of the same bugs, and are quicker.
     worth: 2.5,
@@ -80,23 +71,17 @@ fn sweep_with_cuts(cast: &Cast) -> Experiment {
     Experiment::new(&SWEEP_CUT, Form::Plain, cast.clone())
 }
 
-fn describe(cast: &Cast, fault: MessageFault) -> String {
-    let client = &cast.target.name;
-    let server = &cast.other.name;
-    format!(
-        "{} at each message between {client} and {server}",
-        fault.describe(client, server)
-    )
-}
-
-fn write_sweep(cast: &Cast, fault: MessageFault) -> Script {
-    let keys = SweepKeys {
-        fault,
-        clients: cast.target.members.clone(),
-        servers: cast.other.members.clone(),
-        limits: WorkLimits::default(),
-        budget: None,
-        hold: None,
+fn write_sweep(experiment: &Experiment, _: Steps<'_>) -> Script {
+    let Effect::AtMessages(fault) = experiment.scenario.effect else {
+        return Script::default();
     };
-    Script::new([Step::Sweep(keys)], [])
+    let Cast { target, other } = &experiment.cast;
+    let keys = json!({
+        "faults": [fault.word()],
+        "clients": (!target.members.is_empty()).then_some(&target.members),
+        "servers": other.members,
+        "hold": experiment.is_long().then(|| seconds(experiment.length())),
+        "first": experiment.first_message.map(|position| position + 1),
+    });
+    Script::new([json!({"sweep": keys})], [])
 }

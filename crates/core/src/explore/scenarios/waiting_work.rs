@@ -2,46 +2,35 @@
 
 use std::time::Duration;
 
+use serde_json::Value;
+
 use super::kill::KILL;
 use super::recreate::RECREATE;
 use super::restart::RESTART;
-use crate::explore::experiments::experiment::{Effect, Hazard, Scenario, Writers};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::survey::Survey;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{
+    Cast, Effect, Experiment, Hazard, Scenario, Script, Survey, Writers, sleep,
+};
 
 const PILING_TIME: Duration = Duration::from_secs(2);
 
-pub(in crate::explore) static KILL_WITH_WAITING_WORK: Scenario = Scenario {
-    describe: |cast, _| {
-        format!(
-            "a kill of {} while work waits for {}",
-            cast.target, cast.other
-        )
-    },
-    steps: |cast, _| {
-        let store = cast.target.in_step();
-        stop_worker_during(
-            cast,
-            vec![Step::Kill(store.clone()), Step::StartAndWait(store)],
-        )
+pub(crate) static KILL_WITH_WAITING_WORK: Scenario = Scenario {
+    event: "a kill of {target} while work waits for {other}",
+    steps: |Experiment { cast, .. }, _| {
+        stop_worker_during(cast, [cast.target.step("kill"), cast.target.step("start")])
     },
     hazards: &[Hazard::Own("queue in memory")],
     milder: |cast| vec![KILL.on(&cast.target), RESTART.on(&cast.other)],
     ..WAITING_WORK
 };
 
-pub(in crate::explore) static RECREATE_WITH_WAITING_WORK: Scenario = Scenario {
+pub(crate) static RECREATE_WITH_WAITING_WORK: Scenario = Scenario {
     variation: "recreate",
-    suffix: |cast| format!(" for {}, recreate", cast.other.name),
-    describe: |cast, _| {
-        format!(
-            "the replacement of {} by a new machine while work waits for {}",
-            cast.target, cast.other
-        )
+    suffix: " for {other}, recreate",
+    event: "the replacement of {target} by a new machine while work waits for {other}",
+    steps: |Experiment { cast, .. }, steps| {
+        stop_worker_during(cast, [steps.recreate(&cast.target)])
     },
-    steps: |cast, _| stop_worker_during(cast, vec![Step::Recreate(cast.target.in_step())]),
+    replaces_machines: true,
     hazards: &[Hazard::Own("queue outside of a volume")],
     milder: |cast| vec![RECREATE.on(&cast.target), RESTART.on(&cast.other)],
     ..WAITING_WORK
@@ -50,7 +39,7 @@ pub(in crate::explore) static RECREATE_WITH_WAITING_WORK: Scenario = Scenario {
 const WAITING_WORK: Scenario = Scenario {
     fault: "waiting-work",
     title: "work is waiting",
-    suffix: |cast| format!(" for {}", cast.other.name),
+    suffix: " for {other}",
     casts: Survey::stores_with_workers,
     effect: Effect::Overloads,
     length: PILING_TIME,
@@ -63,10 +52,9 @@ const WAITING_WORK: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn stop_worker_during(cast: &Cast, faults: Vec<Step>) -> Script {
-    let worker = cast.other.in_step();
-    let mut steps = vec![Step::Stop(worker.clone()), Step::Sleep(PILING_TIME)];
+fn stop_worker_during(cast: &Cast, faults: impl IntoIterator<Item = Value>) -> Script {
+    let mut steps = vec![cast.other.step("stop"), sleep(PILING_TIME)];
     steps.extend(faults);
-    steps.push(Step::Start(worker));
+    steps.push(cast.other.begin("start"));
     Script::new(steps, [])
 }

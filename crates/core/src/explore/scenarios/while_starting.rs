@@ -3,16 +3,13 @@
 use std::time::Duration;
 
 use super::kill::KILL;
-use crate::explore::experiments::experiment::{Form, Hazard, Scenario};
-use crate::explore::experiments::script::Script;
-use crate::explore::experiments::step::Step;
-use crate::explore::experiments::target::Cast;
+use crate::explore::model::{Experiment, Hazard, Scenario, Script, Steps};
 
-pub(in crate::explore) static KILL_WHILE_STARTING: Scenario = Scenario {
+pub(crate) static KILL_WHILE_STARTING: Scenario = Scenario {
     fault: "kill",
     variation: "starting",
-    suffix: |_| ", starting".into(),
-    describe: |cast, _| format!("a second kill of {} during its start", cast.target),
+    suffix: ", starting",
+    event: "a second kill of {target} during its start",
     steps,
     cost: Duration::from_secs(7),
     hazards: &[Hazard::Own("interrupted start")],
@@ -22,9 +19,8 @@ pub(in crate::explore) static KILL_WHILE_STARTING: Scenario = Scenario {
     ..Scenario::BASE
 };
 
-fn steps(cast: &Cast, _: Form) -> Script {
-    let members = cast.target.in_step();
-    let kill = Step::Kill(members.clone());
-    let start = Step::Start(members);
+fn steps(Experiment { cast, .. }: &Experiment, _: Steps<'_>) -> Script {
+    let kill = cast.target.step("kill");
+    let start = cast.target.begin("start");
     Script::new([kill.clone(), start.clone(), kill], [start])
 }

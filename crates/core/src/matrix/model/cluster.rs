@@ -8,6 +8,7 @@ use banquet_sdk::{Origin, Section};
 use super::by_suite::{BySuite, Found};
 use super::instance::Instance;
 use super::omissions::Omission;
+use super::replicas::Replicas;
 use super::step::{Step, StepNode};
 use super::time_limit::TimeLimit;
 use super::weak_pass::{ACCEPT_KEY, WarningCode};
@@ -35,6 +36,8 @@ pub struct Cluster {
     pub origin: Option<Origin>,
     /// What is found by the name of a suite.
     pub by_suite: BySuite,
+    /// Those of the key `explore`, or else the members with similar names.
+    pub(crate) replicas: Replicas,
 }
 
 impl Cluster {

@@ -10,6 +10,7 @@ pub(super) mod options;
 pub(super) mod own_fault;
 pub(super) mod platform_choice;
 mod release;
+pub(super) mod replicas;
 pub(super) mod settings;
 pub(super) mod step;
 pub(super) mod time_limit;

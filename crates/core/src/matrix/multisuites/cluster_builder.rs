@@ -11,9 +11,10 @@ use super::copies::{common_members, name_of_copy};
 use super::extends::inherited_steps;
 use super::membership::SuiteNames;
 use super::multisuite::Multisuite;
-use crate::config::{Problem, Problems, Sources, Span, section};
+use crate::config::{Config, Problem, Problems, Sources, Span, section};
 use crate::matrix::model::cluster::{Cluster, Matrix};
 use crate::matrix::model::instance::Instance;
+use crate::matrix::model::replicas::Replicas;
 use crate::matrix::model::step::StepNode;
 use crate::matrix::names::{joined, name_span};
 use crate::matrix::placement::Placement;
@@ -28,9 +29,12 @@ pub(super) fn add_clusters(
     multisuites: &[Multisuite<'_>],
     (originals, names): (&[Arc<Instance>], &SuiteNames<'_>),
     suites: &[Item<'_>],
-    sources: &Sources,
+    config: &Config,
     problems: &mut Problems,
 ) -> IndexSet<Span> {
+    let sources = &config.sources;
+    let explore = config.tree.get("explore");
+    let replicas = explore.and_then(|entry| entry.node.get("replicas"));
     let places = originals.iter().enumerate();
     let places = places.map(|(at, it)| ((it.suite.as_str(), it.platform.as_str()), at));
     let mut builder = Builder {
@@ -44,6 +48,7 @@ pub(super) fn add_clusters(
         copy_count: 0,
         combined_suites: HashSet::new(),
         filter_uses: FilterUses::new(),
+        replicas: replicas.and_then(Replicas::read),
         sources,
         problems,
     };
@@ -148,6 +153,8 @@ struct Builder<'a> {
     combined_suites: HashSet<&'a str>,
     /// Of the multisuite whose clusters are being built.
     filter_uses: FilterUses,
+    /// Set if the file names them.
+    replicas: Option<Replicas>,
     sources: &'a Sources,
     problems: &'a mut Problems,
 }
@@ -205,8 +212,11 @@ impl Builder<'_> {
         let members = members
             .iter()
             .map(|at| self.member(*at, multisuite, placement));
+        let members: Vec<Arc<Instance>> = members.collect();
+        let by_names = || Replicas::from_names(members.iter().map(|member| member.suite.as_str()));
         Some(Cluster {
-            members: members.collect(),
+            replicas: self.replicas.clone().unwrap_or_else(by_names),
+            members,
             name: joined(multisuite.name, platform),
             multisuite: multisuite.name.to_owned(),
             platform: platform.to_owned(),

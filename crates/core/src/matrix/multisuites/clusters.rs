@@ -91,7 +91,7 @@ pub fn add(
         &multisuites,
         (&originals, &suite_names),
         suites,
-        sources,
+        config,
         problems,
     );
     matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);

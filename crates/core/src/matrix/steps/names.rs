@@ -86,16 +86,6 @@ fn matches(pattern: &str, name: &str) -> bool {
     }
 }
 
-/// `web` of `web2`, `web-2` and `web_b`.
-pub(crate) fn stem(suite: &str) -> &str {
-    match suite.rsplit_once(['-', '_']) {
-        Some((stem, letter)) if letter.len() == 1 => stem,
-        _ => suite
-            .trim_end_matches(|it: char| it.is_ascii_digit())
-            .trim_end_matches(['-', '_']),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -62,6 +62,11 @@ impl<'a> EvidenceService<'a> {
         self.job.run.control.search_cache.as_ref()
     }
 
+    /// Only the experiments of a search have one.
+    pub(crate) fn work_memory<T: std::any::Any>(self) -> Option<&'a T> {
+        self.job.run.control.work_memory.as_deref()?.downcast_ref()
+    }
+
     pub fn stalls(self) -> &'a Stalls {
         &self.job.stalls
     }

@@ -164,10 +164,8 @@ impl TrafficTrack {
         {
             let before = last.flows.get(flow).copied().unwrap_or_default();
             let attempts = counts.attempts.saturating_sub(before.attempts);
-            if flow.is_outgoing
-                && (flow.port == DNS_PORT || self.name_server_ports.contains(&flow.port))
-                && attempts > 0
-            {
+            let is_lookup = flow.port == DNS_PORT || self.name_server_ports.contains(&flow.port);
+            if flow.is_outgoing && is_lookup && attempts > 0 {
                 let lookups = self.period.lookups.entry(member.into()).or_default();
                 if is_loopback(flow.remote) {
                     lookups.local += attempts;
@@ -176,6 +174,9 @@ impl TrafficTrack {
                 }
             }
             let Some((client, server)) = self.find_roles(member, flow) else {
+                if !is_lookup && !is_multicast(flow.remote) {
+                    self.period.outside.insert((member.into(), flow.port));
+                }
                 continue;
             };
             if counts.attempts == 0
@@ -426,6 +427,10 @@ impl TrafficTrack {
 
 fn is_loopback(remote: Endpoint) -> bool {
     matches!(remote, Endpoint::Address(it) if it.to_canonical().is_loopback())
+}
+
+fn is_multicast(remote: Endpoint) -> bool {
+    matches!(remote, Endpoint::Address(address) if address.is_multicast())
 }
 
 /// A query to a resolver at an address of its own is not a request to the member's service.

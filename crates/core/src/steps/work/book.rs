@@ -1,25 +1,32 @@
 //! Each piece of work of a step, and what the last reads have shown of it.
 
+use tokio::time::Instant;
+
 use super::contract::Rules;
 use super::listing::{Ids, Listing};
-use crate::timeline::work::{Piece, Problem, ProblemKind, WorkReport};
+use crate::timeline::work::{Piece, Point, Problem, ProblemKind, WorkReport};
 use crate::verdict::text::count_of;
 
-const MAX_NAMED_PIECES: usize = 100;
-
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Entry {
+    pub written_at: Option<Instant>,
     pub is_acknowledged: bool,
     /// Why `write` has failed, if it has ended.
     pub error: Option<String>,
     /// The faults that were in force at the end of its write.
     pub faults: Vec<String>,
     pub has_met_full_volume: bool,
+    /// Set if a sweep has struck one of its messages.
+    pub point: Option<Point>,
     /// The client and the server, if a sweep has struck its message at a certain replica.
     pub struck_between: Option<(String, String)>,
     /// How often each read shows it. Empty before the first read.
     pub counts: Vec<u32>,
     pub was_complete: bool,
+    /// The first of the reads in a row that have not shown it exactly once.
+    pub amiss_since: Option<Instant>,
+    /// Whether the step has left its judgement to the search.
+    pub is_deferred: bool,
 }
 
 impl Entry {
@@ -44,7 +51,40 @@ impl Entry {
         }
     }
 
-    fn find_damage(&self, rules: &Rules) -> Option<ProblemKind> {
+    pub(super) fn update(&mut self, counts: Vec<u32>) {
+        self.was_complete |= self.is_complete() && !self.is_doubled();
+        self.counts = counts;
+        let is_amiss = !self.is_complete() || self.is_doubled();
+        self.amiss_since = is_amiss.then(|| self.amiss_since.unwrap_or_else(Instant::now));
+    }
+
+    pub(super) fn describe(&self, id: String, sources: &[Source]) -> Piece {
+        let circumstances = self.describe_faults();
+        let mut parts = vec![match &self.error {
+            _ if self.is_acknowledged => format!("acknowledged{circumstances}"),
+            Some(error) => format!("failed{circumstances} ({error})"),
+            None => "got no answer".into(),
+        }];
+        if self.was_complete && !self.is_complete() {
+            parts.push("it was there earlier".into());
+        }
+        for (Source { name, .. }, count) in sources.iter().zip(&self.counts) {
+            parts.push(match count {
+                0 => format!("{name} lacks it"),
+                1 => format!("{name} shows it"),
+                _ => format!("{name} shows it {count} times"),
+            });
+        }
+        Piece {
+            id,
+            is_acknowledged: self.is_acknowledged,
+            was_complete: self.was_complete,
+            counts: self.counts.clone(),
+            story: parts.join("; "),
+        }
+    }
+
+    pub(super) fn find_damage(&self, rules: &Rules) -> Option<ProblemKind> {
         let is_absent = self.counts.iter().all(|count| *count == 0);
         if self.is_doubled() && rules.once.is_some() {
             Some(ProblemKind::Doubled)
@@ -59,7 +99,7 @@ impl Entry {
 }
 
 /// One `read` command.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Source {
     /// Its name in a sentence.
     pub name: String,
@@ -78,6 +118,7 @@ pub(crate) struct Book {
     pub first_judged: usize,
     /// Set if the last reads have failed. The counts are then older.
     pub read_error: Option<String>,
+    read_count: usize,
 }
 
 impl Book {
@@ -92,6 +133,7 @@ impl Book {
             entries: Vec::new(),
             first_judged: 0,
             read_error: None,
+            read_count: 0,
         }
     }
 
@@ -104,17 +146,20 @@ impl Book {
     }
 
     pub fn add_piece(&mut self) -> usize {
-        self.entries.push(Entry::default());
+        self.entries.push(Entry {
+            written_at: Some(Instant::now()),
+            ..Entry::default()
+        });
         self.entries.len() - 1
     }
 
     /// Takes one listing for each source.
     pub(super) fn add_listings(&mut self, listings: Vec<Listing>) {
         self.read_error = None;
+        self.read_count += 1;
         for (piece, entry) in self.entries.iter_mut().enumerate() {
             let count = |listing: &Listing| listing.counts.get(&piece).copied().unwrap_or(0);
-            entry.was_complete |= entry.is_complete() && !entry.is_doubled();
-            entry.counts = listings.iter().map(count).collect();
+            entry.update(listings.iter().map(count).collect());
         }
         for (source, listing) in self.sources.iter_mut().zip(listings) {
             source.lines = listing.lines;
@@ -126,52 +171,40 @@ impl Book {
 
     pub fn list_damaged(&self, kind: ProblemKind, rules: &Rules) -> Vec<usize> {
         let pieces = self.first_judged..self.entries.len();
+        let is_damaged =
+            |entry: &Entry| !entry.is_deferred && entry.find_damage(rules) == Some(kind);
         pieces
-            .filter(|piece| self.entries[*piece].find_damage(rules) == Some(kind))
+            .filter(|piece| is_damaged(&self.entries[*piece]))
             .collect()
     }
 
     pub fn describe_damage(&self, kind: ProblemKind, pieces: &[usize]) -> Problem {
-        let (noun, state) = match kind {
-            ProblemKind::Doubled => ("write", "done more than once"),
-            ProblemKind::HalfDone => ("write", "half done"),
-            _ => ("acknowledged write", "lost"),
-        };
-        let verb = if pieces.len() == 1 { "is" } else { "are" };
-        let named = pieces.iter().take(MAX_NAMED_PIECES);
-        Problem {
-            kind,
-            summary: format!("{} {verb} {state}", count_of(pieces.len(), noun)),
-            count: pieces.len(),
-            pieces: named.map(|piece| self.describe_piece(*piece)).collect(),
+        let describe =
+            |piece: &usize| self.entries[*piece].describe(self.id(*piece), &self.sources);
+        Problem::from_pieces(kind, pieces.iter().map(describe))
+    }
+
+    /// Leaves all pieces that are damaged now to the search.
+    pub(super) fn defer_damage(&mut self, rules: &Rules) {
+        for entry in &mut self.entries {
+            entry.is_deferred |= entry.find_damage(rules).is_some();
         }
     }
 
-    fn describe_piece(&self, piece: usize) -> Piece {
-        let entry = &self.entries[piece];
-        let circumstances = entry.describe_faults();
-        let mut parts = vec![match &entry.error {
-            _ if entry.is_acknowledged => format!("acknowledged{circumstances}"),
-            Some(error) => format!("failed{circumstances} ({error})"),
-            None => "got no answer".into(),
-        }];
-        if entry.was_complete && !entry.is_complete() {
-            parts.push("it was there earlier".into());
-        }
-        for (Source { name, .. }, count) in self.sources.iter().zip(&entry.counts) {
-            parts.push(match count {
-                0 => format!("{name} lacks it"),
-                1 => format!("{name} shows it"),
-                _ => format!("{name} shows it {count} times"),
-            });
-        }
-        Piece {
-            id: self.id(piece),
-            is_acknowledged: entry.is_acknowledged,
-            was_complete: entry.was_complete,
-            counts: entry.counts.clone(),
-            story: parts.join("; "),
-        }
+    /// The damage of the deferred pieces that is not repaired yet.
+    pub(super) fn list_deferred(&self, rules: &Rules) -> Vec<ProblemKind> {
+        let deferred = self.entries.iter().filter(|entry| entry.is_deferred);
+        deferred
+            .filter_map(|entry| entry.find_damage(rules))
+            .collect()
+    }
+
+    /// The point at which a sweep has struck the first of `pieces` that it has struck.
+    pub fn find_point(&self, pieces: &[Piece]) -> Option<Point> {
+        let mut own = pieces
+            .iter()
+            .filter_map(|piece| self.ids.find_piece(&piece.id));
+        own.find_map(|piece| self.entries[piece].point)
     }
 
     /// The position of a source that lacks the newest piece, although that was acknowledged.
@@ -229,6 +262,7 @@ impl Book {
                 .iter()
                 .filter(|entry| entry.is_acknowledged)
                 .count(),
+            reads: self.read_count,
             most_lines: self
                 .sources
                 .iter()

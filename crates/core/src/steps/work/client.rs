@@ -14,6 +14,7 @@ use super::book::{Book, Entry};
 use super::contract::{Contract, ID_VARIABLE, REPAIR_TIME, Rules};
 use super::error::{WorkError, add_culprit, describe_problem};
 use super::listing::{Collector, Listing};
+use super::memory::Memory;
 use super::settlement::{Next, Settlement};
 use crate::step::*;
 use crate::timeline::Observed;
@@ -24,6 +25,8 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 /// A long wait says this often what it waits for.
 const REMINDER: Duration = Duration::from_secs(10);
+/// A search waits only so long for missing work, because its memory goes on watching it.
+const DEFER_AFTER: Duration = Duration::from_secs(2);
 /// A longer `read` is named by its position.
 const LONGEST_NAME: usize = 60;
 
@@ -47,6 +50,8 @@ pub(crate) struct Client<'a> {
     contract: &'a Contract,
     runner: Runner,
     book: Mutex<Book>,
+    /// Only the experiments of a search have one.
+    memory: Option<&'a Mutex<Memory>>,
 }
 
 impl<'a> Client<'a> {
@@ -64,11 +69,16 @@ impl<'a> Client<'a> {
             contract,
             runner: cx.dialer().open_runner(cx.member(), cx.scope).await?,
             book: Book::new(names).into(),
+            memory: cx.evidence().work_memory(),
         })
     }
 
     pub fn book(&self) -> MutexGuard<'_, Book> {
         locked(&self.book)
+    }
+
+    pub fn is_remembered(&self) -> bool {
+        self.memory.is_some()
     }
 
     /// Returns a piece that is yet to be written, and its id.
@@ -118,6 +128,9 @@ impl<'a> Client<'a> {
                 }
             }
         }
+        if let Some(memory) = self.memory {
+            locked(memory).add_listings(&listings);
+        }
         book.add_listings(listings);
         Ok(())
     }
@@ -130,7 +143,7 @@ impl<'a> Client<'a> {
     }
 
     async fn run(&self, exec: Exec, name: &str) -> Result<RunEnd, WorkError> {
-        let collector = Collector::new(self.book().ids);
+        let collector = Collector::new(self.book().ids, self.is_remembered());
         let limit = self.contract.limit;
         let Ok(status) = timeout(limit, self.runner.exec(exec, &collector)).await else {
             return Ok(RunEnd::Failed(format!("no answer within {}", time(limit))));
@@ -214,9 +227,15 @@ impl<'a> Client<'a> {
 
     async fn follow_settlement(
         &self,
-        rules: Rules,
+        mut rules: Rules,
         is_first_use: bool,
     ) -> Result<Settled, WorkError> {
+        let memory = self.memory.filter(|_| !is_first_use);
+        if let Some(memory) = memory {
+            locked(memory).rules = Some(rules);
+            rules.keeps = rules.keeps.map(|limit| limit.min(DEFER_AFTER));
+            rules.agrees = rules.agrees.map(|limit| limit.min(DEFER_AFTER));
+        }
         let mut settlement = Settlement::new(&self.book(), rules, is_first_use);
         let began = Instant::now();
         let mut must_write = true;
@@ -239,6 +258,10 @@ impl<'a> Client<'a> {
             must_write = match next {
                 Next::Write => true,
                 Next::Read => false,
+                Next::Failed(problem) if memory.is_some() && !problem.pieces.is_empty() => {
+                    self.book().defer_damage(&rules);
+                    false
+                }
                 Next::Failed(problem) => return Err(problem.into()),
                 Next::Done => {
                     let flows_since = settlement.flows_since.unwrap_or(now);
@@ -258,6 +281,24 @@ impl<'a> Client<'a> {
                     .await;
             }
             pause(now).await;
+        }
+    }
+
+    /// Waits until fewer than `count` deferred pieces are missing. Returns false if that takes longer than `keeps`
+    /// allows, or a piece is doubled.
+    pub async fn await_repairs(&self, rules: Rules, count: usize) -> Result<bool, WorkError> {
+        let began = Instant::now();
+        loop {
+            let damage = self.book().list_deferred(&rules);
+            let is_late = began.elapsed() >= rules.keeps.unwrap_or(REPAIR_TIME);
+            if damage.contains(&ProblemKind::Doubled) || is_late {
+                return Ok(false);
+            }
+            if damage.len() < count {
+                return Ok(true);
+            }
+            pause(began.elapsed()).await;
+            self.read().await?;
         }
     }
 
@@ -299,12 +340,7 @@ impl<'a> Client<'a> {
         }
         for (source, lines) in self.book().sources.iter().zip(before) {
             if source.lines == lines {
-                let summary = format!(
-                    "{} returns only a page: it stays at {} when a new id appears",
-                    source.name,
-                    count_of(lines, "line")
-                );
-                return Err(Problem::new(ProblemKind::Paged, summary).into());
+                return Err(Problem::moving_page(&source.name, &count_of(lines, "line")).into());
             }
         }
         Ok(())
@@ -330,6 +366,10 @@ impl<'a> Client<'a> {
         result: Result<(), WorkError>,
         sweep: Option<Sweep>,
     ) -> Result<(), Failure> {
+        if let Some(memory) = self.memory {
+            let book = self.book();
+            locked(memory).add_book(&book);
+        }
         let mut report = WorkReport {
             sweep,
             ..self.book().summarize()

@@ -1,4 +1,4 @@
-//! Counts the step's own ids in the output of a command. Its memory does not grow with other ids.
+//! Counts the step's own ids in the output of a command. Only a search also counts the ids of other steps.
 //!
 //! A line counts only if it has nothing but ids, however they are separated or framed. Any other word or number could
 //! be a state, a count or an error, and so say that the work is not done.
@@ -33,8 +33,12 @@ impl Ids {
         }
     }
 
+    pub fn number(self, piece: usize) -> u64 {
+        self.prefix * Self::COUNT + piece as u64
+    }
+
     pub fn name(self, piece: usize) -> String {
-        (self.prefix * Self::COUNT + piece as u64).to_string()
+        self.number(piece).to_string()
     }
 
     pub fn find_piece(self, id: &str) -> Option<usize> {
@@ -47,6 +51,8 @@ impl Ids {
 pub(super) struct Listing {
     /// By piece.
     pub counts: HashMap<usize, u32>,
+    /// By id. Empty unless the collector keeps all ids.
+    pub all_counts: HashMap<u64, u32>,
     /// Without the empty ones. A line with several ids counts once for each.
     pub lines: usize,
     /// A line that has an id among other text. It could be a log, so it does not count.
@@ -64,6 +70,8 @@ struct Row {
     pieces: Vec<usize>,
     /// The ids of all steps.
     id_count: usize,
+    /// Those, if the collector keeps all ids.
+    all_ids: Vec<u64>,
     has_text: bool,
     /// Its first part with an id of this step, also one inside a word.
     sample: Option<String>,
@@ -84,13 +92,15 @@ struct Reading {
 pub(super) struct Collector {
     ids: Ids,
     prefix: String,
+    keeps_all_ids: bool,
     reading: Mutex<Reading>,
 }
 
 impl Collector {
-    pub fn new(ids: Ids) -> Self {
+    pub fn new(ids: Ids, keeps_all_ids: bool) -> Self {
         Self {
             ids,
+            keeps_all_ids,
             prefix: ids.prefix.to_string(),
             reading: Mutex::default(),
         }
@@ -152,6 +162,9 @@ impl Collector {
             if word.len() == DIGITS && is_number(word) {
                 row.id_count += 1;
                 row.pieces.extend(self.ids.find_piece(word));
+                if self.keeps_all_ids {
+                    row.all_ids.extend(word.parse::<u64>());
+                }
             } else {
                 row.has_text = true;
             }
@@ -197,6 +210,9 @@ impl Reading {
                 self.repeating_line = row.sample;
             }
             _ => self.has_plain_line = true,
+        }
+        for id in row.all_ids {
+            *listing.all_counts.entry(id).or_default() += 1;
         }
         for piece in row.pieces {
             *listing.counts.entry(piece).or_default() += 1;
@@ -252,7 +268,7 @@ mod tests {
             .replace('A', &IDS.name(0))
             .replace('B', &IDS.name(1))
             .replace('X', "876543210000000");
-        let collector = Collector::new(IDS);
+        let collector = Collector::new(IDS, false);
         for line in output.split('\n') {
             let mut rest = line;
             while !rest.is_empty() {

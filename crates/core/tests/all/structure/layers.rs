@@ -4,7 +4,7 @@
 use banquet_core::matrix::Form;
 use regex::Regex;
 
-use super::{File, files, root};
+use super::{File, files, root, uses};
 
 const LAYERS: [&str; 4] = ["plan", "run", "verdict", "reuse"];
 
@@ -117,6 +117,38 @@ fn steps_do_not_see_the_job() {
     let job = Regex::new(r"\bJob\b|\.job\b").unwrap();
     for file in files_in(&["step", "steps"]) {
         assert!(!job.is_match(&file.text), "{}", file.module.join("/"));
+    }
+}
+
+#[test]
+fn folders_of_explore_use_only_those_below_them() {
+    let order = [
+        "search",
+        "findings",
+        "scripts",
+        "scenarios",
+        "rules",
+        "lab",
+        "model",
+    ];
+    let rank = |module: &[String]| {
+        order
+            .iter()
+            .position(|name| module.get(1).is_some_and(|own| own == name))
+    };
+    let files = files(&root().join("crates/core/src"));
+    for (file, used) in uses(&files) {
+        if file.first().is_none_or(|room| room != "explore") {
+            continue;
+        }
+        for module in used
+            .into_iter()
+            .filter(|module| module.len() > 1 && module[0] == "explore")
+        {
+            assert!(rank(file) <= rank(module), "{file:?} uses {module:?}");
+            let is_pure = rank(file).is_some_and(|own| order[own] != "lab");
+            assert!(!is_pure || module[1] != "lab", "{file:?} uses {module:?}");
+        }
     }
 }
 

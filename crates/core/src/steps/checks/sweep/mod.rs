@@ -11,9 +11,9 @@ mod recording;
 mod strike;
 mod trials;
 
-use std::collections::HashMap;
 use std::time::Duration;
 
+use crate::matrix::{Cluster, Replicas};
 use crate::plan::and_more;
 use crate::step::*;
 use crate::steps::work::client::Client;
@@ -35,6 +35,8 @@ pub(crate) struct SweepStep {
     /// Suites, patterns and roles. Empty for all.
     clients: Vec<String>,
     servers: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replicas: Option<Replicas>,
 }
 
 impl Declare for SweepStep {
@@ -56,12 +58,17 @@ impl Declare for SweepStep {
                 clients: NAMES, default "all, and the command `write`";
                 /// Only the connections to these members get faults.
                 servers: NAMES, default "all";
+                /// The members that stand in for each other, by a name for each group.
+                replicas: Map(&NAMES), default "that of `explore`, or else names such as `web1` and `web2`";
+                /// The number of the message that gets the first fault. The earlier ones follow the last.
+                first: Count, default "1";
                 /// If the work does not use these connections, or these members are gone, all others get the faults. A
                 /// test of a bug then outlives a fix that takes another way.
                 or_all: Flag, default "false";
                 /// The longest time for which `hold` waits for the client to give up.
                 hold: DURATION, default "10s";
-                /// No fault begins after this time. The remaining ones are listed as not covered.
+                /// No fault begins after this time, or after three in a row that were not reached. The remaining ones are
+                /// listed as not covered.
                 budget: DURATION, default "no limit";
                 LIMIT;
                 KEEPS;
@@ -89,7 +96,11 @@ impl Declare for SweepStep {
             contract: Contract::read(fields)?.ok_or_else(Contract::explain_absence)?,
             clients: fields.words("clients").unwrap_or_default(),
             servers: fields.words("servers").unwrap_or_default(),
+            replicas: fields.take("replicas").and_then(|node| {
+                Replicas::read(node).or_else(|| fields.wrong("replicas", node, Replicas::FORM))
+            }),
             program: Program {
+                first: fields.number("first"),
                 faults: read_faults(fields)?,
                 rules: Rules::read(fields),
                 may_widen: fields.flag("or_all"),
@@ -162,8 +173,9 @@ impl Describe for SweepStep {
             return;
         };
         let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
+        let replicas = self.choose_replicas(Some(cluster));
         for name in self.clients.iter().chain(&self.servers) {
-            if find_suites(name, &members).is_empty() && !self.program.may_widen {
+            if find_suites(name, &members, &replicas).is_empty() && !self.program.may_widen {
                 let suites: Vec<&str> =
                     members.iter().map(|member| member.suite.as_str()).collect();
                 return requirements.refuse_file(
@@ -172,7 +184,7 @@ impl Describe for SweepStep {
                 );
             }
         }
-        let selection = Selection::new(&self.clients, &self.servers, &members);
+        let selection = Selection::new(&self.clients, &self.servers, &members, &replicas);
         for member in members
             .iter()
             .filter(|member| selection.has_server(&member.suite))
@@ -203,7 +215,8 @@ impl Describe for SweepStep {
 impl Execute for SweepStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let client = Client::open(cx, &self.contract).await?;
-        let mut network = Network::new(cx, &self.clients, &self.servers);
+        let replicas = self.choose_replicas(cx.planned_cluster());
+        let mut network = Network::new(cx, &self.clients, &self.servers, replicas);
         let mut report = Sweep::default();
         let result = self.sweep(cx, &client, &mut network, &mut report).await;
         network.taps.close().await;
@@ -216,6 +229,15 @@ impl Execute for SweepStep {
 }
 
 impl SweepStep {
+    fn choose_replicas(&self, cluster: Option<&Cluster>) -> Replicas {
+        let usual = cluster.map(|cluster| &cluster.replicas);
+        self.replicas
+            .as_ref()
+            .or(usual)
+            .cloned()
+            .unwrap_or_default()
+    }
+
     async fn sweep<'a>(
         &self,
         cx: StepContext<'a>,
@@ -232,15 +254,9 @@ impl SweepStep {
             report,
             recording: &recording,
             program: &self.program,
-            targets: HashMap::new(),
             slowest_repair: Duration::ZERO,
         };
-        let result = trials.run().await;
-        // The messages may have changed since the recording.
-        if let Some(cache) = cache.filter(|_| !report.gaps.is_empty()) {
-            cache.forget();
-        }
-        result
+        trials.run().await
     }
 }
 

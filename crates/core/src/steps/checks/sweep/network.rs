@@ -7,22 +7,18 @@ use banquet_network::links::tap::{Message, Mode, Report, Taps};
 use banquet_system::tasks::join_all;
 
 use super::naming::{Link, Sighting};
-use crate::matrix::steps::names::{meant, stem};
+use crate::matrix::Replicas;
+use crate::matrix::steps::names::meant;
 use crate::step::*;
 use crate::timeline::work::{MessageFault, WRITER};
 
 /// Besides suites, patterns and roles, it takes the name that a diagram gives to replicas.
-pub(super) fn find_suites<'m>(name: &str, members: &[&'m Instance]) -> Vec<&'m str> {
-    let mut suites = meant(name, members);
+pub(super) fn find_suites(name: &str, members: &[&Instance], replicas: &Replicas) -> Vec<String> {
+    let suites = meant(name, members);
     if suites.is_empty() {
-        suites.extend(
-            members
-                .iter()
-                .map(|member| member.suite.as_str())
-                .filter(|suite| stem(suite) == name),
-        );
+        return replicas.0.get(name).cloned().unwrap_or_default();
     }
-    suites
+    suites.into_iter().map(String::from).collect()
 }
 
 /// The suites whose connections get faults. `None` stands for all.
@@ -33,10 +29,17 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub fn new(clients: &[String], servers: &[String], members: &[&Instance]) -> Self {
+    pub fn new(
+        clients: &[String],
+        servers: &[String],
+        members: &[&Instance],
+        replicas: &Replicas,
+    ) -> Self {
         let resolve = |names: &[String]| {
-            let suites = names.iter().flat_map(|name| find_suites(name, members));
-            (!names.is_empty()).then(|| suites.map(String::from).collect())
+            let suites = names
+                .iter()
+                .flat_map(|name| find_suites(name, members, replicas));
+            (!names.is_empty()).then(|| suites.collect())
         };
         Self {
             clients: resolve(clients),
@@ -61,6 +64,7 @@ pub(super) struct Network<'a> {
     pub taps: Taps,
     machines: Vec<Machine<'a>>,
     selection: Selection,
+    replicas: Replicas,
     /// The containers and sandboxes, without the one that runs the commands.
     killable: BTreeSet<String>,
     /// The suites that should have a tap.
@@ -69,7 +73,12 @@ pub(super) struct Network<'a> {
 }
 
 impl<'a> Network<'a> {
-    pub fn new(cx: StepContext<'a>, clients: &[String], servers: &[String]) -> Self {
+    pub fn new(
+        cx: StepContext<'a>,
+        clients: &[String],
+        servers: &[String],
+        replicas: Replicas,
+    ) -> Self {
         let members = cx
             .planned_cluster()
             .into_iter()
@@ -81,7 +90,8 @@ impl<'a> Network<'a> {
         Self {
             taps: Taps::default(),
             machines: machines.filter(|machine| machine.member.lives()).collect(),
-            selection: Selection::new(clients, servers, &members),
+            selection: Selection::new(clients, servers, &members, &replicas),
+            replicas,
             killable: members
                 .iter()
                 .map(|member| member.suite.clone())
@@ -252,15 +262,7 @@ impl<'a> Network<'a> {
     }
 
     /// Any replica can get the next request, so `web1` and `web2` count as `web`.
-    fn name_service<'s>(&self, suite: &'s str) -> &'s str {
-        let mut suites = self
-            .machines
-            .iter()
-            .map(|machine| &machine.instance().suite);
-        if suites.any(|other| other != suite && stem(other) == stem(suite)) {
-            stem(suite)
-        } else {
-            suite
-        }
+    fn name_service<'s>(&'s self, suite: &'s str) -> &'s str {
+        self.replicas.name_service(suite)
     }
 }

@@ -1,6 +1,6 @@
 //! Sets each fault at each message, each time in a new piece of work, until one does damage.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -19,11 +19,18 @@ use crate::verdict::text::count_of;
 /// A point gets so many pieces of work. Each waits longer for the message, by `PATIENCE`.
 const ATTEMPTS: u32 = 4;
 const PATIENCE: Duration = Duration::from_millis(400);
+/// A sweep with a budget leaves its links after so many points in a row that it has not reached.
+const MAX_MISSES: usize = 3;
+/// A search goes on while fewer pieces are missing. More of them probably have one cause.
+const MAX_MISSING: usize = 3;
 
 #[derive(Serialize)]
 pub(super) struct Program {
     pub faults: Vec<MessageFault>,
     pub rules: Rules,
+    /// Counts the messages from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first: Option<usize>,
     /// Whether all links stand in for selected ones that the work does not use.
     pub may_widen: bool,
     pub hold: Duration,
@@ -37,8 +44,6 @@ pub(super) struct Trials<'t, 'a> {
     pub recording: &'t Recording,
     pub program: &'t Program,
     pub report: &'t mut Sweep,
-    /// The point of each id that has met a fault.
-    pub targets: HashMap<String, Point>,
     pub slowest_repair: Duration,
 }
 
@@ -62,14 +67,14 @@ impl Trials<'_, '_> {
         let result = self.try_points(&points).await;
         match &result {
             Ok(()) => self.report.culprit = None,
-            Err(WorkError::Problem(problem)) => match (problem.kind, &problem.pieces[..]) {
-                // A second delivery can come several points later.
-                (ProblemKind::Doubled, [only]) if self.targets.contains_key(&only.id) => {
-                    self.report.culprit = self.targets.remove(&only.id);
-                }
-                (ProblemKind::Paged, _) => self.report.culprit = None,
-                _ => {}
-            },
+            Err(WorkError::Problem(problem)) if problem.kind == ProblemKind::Paged => {
+                self.report.culprit = None;
+            }
+            // Damage can show several points later.
+            Err(WorkError::Problem(problem)) => {
+                let own = self.client.book().find_point(&problem.pieces);
+                self.report.culprit = own.or(self.report.culprit);
+            }
             Err(WorkError::Failure(_)) => {}
         }
         result
@@ -100,7 +105,13 @@ impl Trials<'_, '_> {
                 let Named { link, is_reply, .. } = samples[*index];
                 self.network.allows_link(fault, link) && (*is_reply || fault != MessageFault::Hold)
             });
-            points.extend(fitting.map(|message| Point { message, fault }));
+            let mut messages: Vec<usize> = fitting.collect();
+            messages.sort_by_key(|message| Some(message + 1) < self.program.first);
+            // A crash at an early message often shows the same bug as a cut there. One at a late message has its own.
+            if fault == MessageFault::KillClient && self.client.is_remembered() {
+                messages.reverse();
+            }
+            points.extend(messages.into_iter().map(|message| Point { message, fault }));
         }
         let servers = points
             .iter()
@@ -111,21 +122,21 @@ impl Trials<'_, '_> {
 
     async fn try_points(&mut self, points: &[Point]) -> Result<(), WorkError> {
         let began = Instant::now();
+        let mut misses = 0;
         for (index, &point) in points.iter().enumerate() {
-            if self
-                .program
-                .budget
-                .is_some_and(|budget| began.elapsed() >= budget)
-            {
+            if let Some(reason) = self.find_reason_to_end(began, misses).await? {
                 let rest = count_of(points.len() - index, "point");
-                self.report
-                    .gaps
-                    .push(format!("the budget of the sweep ended before {rest}"));
+                self.report.gaps.push(format!("{reason} before {rest}"));
                 break;
             }
             let name = self.report.describe(point);
             let strike = self.try_point(point).await?;
             self.report.reached += usize::from(strike != Strike::Missed);
+            misses = if strike == Strike::Missed {
+                misses + 1
+            } else {
+                0
+            };
             let result = match strike {
                 Strike::Hit | Strike::Overtaken => "ok",
                 Strike::Outlasted => {
@@ -134,6 +145,10 @@ impl Trials<'_, '_> {
                 }
                 Strike::Missed => {
                     self.report.gaps.push(format!("{name} was not reached"));
+                    // The messages may have changed since the recording.
+                    if let Some(cache) = self.cx.evidence().search_cache() {
+                        cache.forget();
+                    }
                     "not reached"
                 }
             };
@@ -149,6 +164,21 @@ impl Trials<'_, '_> {
             self.client.settle(self.program.rules).await?;
         }
         Ok(())
+    }
+
+    async fn find_reason_to_end(
+        &mut self,
+        began: Instant,
+        misses: usize,
+    ) -> Result<Option<&'static str>, WorkError> {
+        let Program { rules, budget, .. } = self.program;
+        let has_damage = !self.client.await_repairs(*rules, MAX_MISSING).await?;
+        Ok(match budget {
+            _ if has_damage => Some("damaged work ended the sweep"),
+            Some(budget) if began.elapsed() >= *budget => Some("the budget of the sweep ended"),
+            Some(_) if misses >= MAX_MISSES => Some("the sweep gave up"),
+            _ => None,
+        })
     }
 
     /// A cut is quick, so it is repeated for each replica that gets work. One of them may have other code or settings.
@@ -186,7 +216,7 @@ impl Trials<'_, '_> {
         let began = Instant::now();
         let mut strike = Strike::Missed;
         for attempt in 1..=ATTEMPTS {
-            let (piece, id) = self.client.new_piece();
+            let (piece, _) = self.client.new_piece();
             let mut striker = Striker {
                 cx: self.cx,
                 network: self.network,
@@ -208,7 +238,7 @@ impl Trials<'_, '_> {
             }) = striker.struck
             {
                 self.report.culprit = Some(point);
-                self.targets.insert(id, point);
+                self.client.book().entries[piece].point = Some(point);
                 untried.retain(|suite| *suite != client && *suite != server);
                 if client != link.client || server != link.server {
                     self.client.book().entries[piece].struck_between = Some((client, server));
