@@ -2,7 +2,7 @@
 //! to the terminal or pipe, to the log files and to the record, of which all
 //! other reports are made ([`Replay`]). Reads events only; called by the command line.
 
-pub(crate) mod exploration;
+pub mod exploration;
 mod finish;
 pub(crate) mod formats;
 mod groups;

@@ -8,7 +8,7 @@ pub(super) mod junit;
 pub(super) mod table;
 #[cfg(test)]
 mod tests;
-pub(crate) mod text;
+pub mod text;
 
 use std::io;
 

@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 mod compose;
+mod copies;
 mod upgrade;
 mod work;
 

@@ -308,6 +308,17 @@ explore:
 
     #[needs("time", "sandbox")]
     #[test]
+    fn sweep_begins_at_the_given_message_and_knows_named_replicas() {
+        let keys = "faults: cut, first: 3, replicas: {banks: [bank]}, servers: banks";
+        with_steps(&[&format!("sweep: {{COMMANDS, {keys}}}")])
+            .kitchen("test")
+            .exits(10)
+            .prints("message 3 (banks to shop")
+            .prints_no("at message 2");
+    }
+
+    #[needs("time", "sandbox")]
+    #[test]
     fn cut_finds_a_bug_that_only_one_replica_has() {
         for broken in ["shop", "shop2"] {
             let write = "write: './either {{peers.shop.ports.8080}} {{peers.shop2.ports.8080}}'";

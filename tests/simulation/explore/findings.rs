@@ -52,7 +52,7 @@ fn reproducer_finds_the_replica_that_does_the_work() {
 
 #[test]
 fn confirmation_that_cannot_run_is_repeated_and_never_a_pass() {
-    let settings = "only: db, fail_fast: true, budget: 30s";
+    let settings = "only: db, fail_fast: true, experiments: stop db";
     let breaks_setups = |numbers: &str| {
         let step = format!("command: fail-in-project {numbers}");
         project(settings, &[NO_RESTART, ("command: 'true'", &step)]).explore(|_| {})
@@ -166,7 +166,7 @@ fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
 fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
     let mut sim = project_with_backends("service gives-up 50 queue");
     let results = sim
-        .edit("budget:", "accept: [{rule: recovers, member: db}], budget:")
+        .edit("budget: 8m", "accept: [{rule: recovers, member: db}]")
         .explore(|_| {});
     assert_eq!(describe(&results.findings), ["recovers kill queue"]);
     assert!(results.unconfirmed.is_empty());
@@ -191,7 +191,7 @@ fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
 #[test]
 fn check_that_rarely_fails_by_itself_causes_no_finding() {
     let flaky = ("service proxies 2", "lose-every 50; service proxies 2");
-    let results = project("only: app1, budget: 3m, fail_on: any", &[flaky]).explore(|_| {});
+    let results = project("only: app1, budget: 8m, fail_on: any", &[flaky]).explore(|_| {});
     assert!(results.findings.is_empty() && !results.unconfirmed.is_empty());
 }
 

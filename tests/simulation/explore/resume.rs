@@ -48,7 +48,7 @@ fn interrupted_confirmation_is_kept_and_resumed() {
     let first = sim.explore(|options| {
         let stop = options.stop.soon.clone();
         tokio::spawn(async move {
-            tokio::time::sleep(Duration::from_secs_f64(whole.seconds - 10.0)).await;
+            tokio::time::sleep(Duration::from_secs_f64(whole.seconds - 50.0)).await;
             stop.cancel();
         });
     });
@@ -109,7 +109,8 @@ fn passes_count_only_for_the_same_code() {
 fn resumed_run_finds_a_bug_that_is_newer_than_the_passes() {
     let mut sim = project("only: db, budget: 30s, fail_fast: true", &[]);
     assert!(names(&sim.explore(|_| {})).contains(&"stop db"));
-    sim.edit(NO_RESTART.0, NO_RESTART.1);
+    sim.edit(NO_RESTART.0, NO_RESTART.1)
+        .edit("budget: 30s", "budget: 10m");
     let results = sim.explore(|options| options.resume = true);
     assert_eq!(describe(&results.findings), ["recovers stop db"]);
 }

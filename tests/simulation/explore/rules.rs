@@ -75,7 +75,10 @@ fn delay_fails_only_on_request_or_beyond_a_limit_of_the_user() {
         ("rules: {recovers: 30s}, fail_on: damage", false),
         ("rules: {answers: 5s}", false),
     ] {
-        let mut sim = project(&format!("only: db, budget: 1m, {settings}"), &[SLOW_START]);
+        let mut sim = project(
+            &format!("only: db, experiments: stop db, {settings}"),
+            &[SLOW_START],
+        );
         let results = sim.explore(|options| options.gate = true);
         assert!(!results.delays.is_empty(), "{settings}");
         assert_eq!(results.cause().is_some(), fails, "{settings}");
@@ -122,7 +125,7 @@ fn hang_is_measured_once_and_a_polling_check_does_not_hang() {
 #[test]
 fn rules_can_be_switched_off() {
     let results = project(
-        "budget: 1m, fail_on: any, rules: {stops: false, fails_over: false}",
+        "experiments: stop, budget: 1m, fail_on: any, rules: {stops: false, fails_over: false}",
         &[IGNORES_TERM, NO_FAILOVER],
     )
     .explore(|_| {});

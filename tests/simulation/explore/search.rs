@@ -33,10 +33,59 @@ fn name_that_is_resolved_once_needs_a_new_address() {
 #[test]
 fn store_is_killed_before_an_orderly_stop_can_save_its_data() {
     let results = project("budget: 1m", &[]).explore(|_| {});
-    assert_eq!(
-        names(&results)[..4],
-        ["kill db", "stop db", "stop app", "stop lb"]
+    assert_eq!(names(&results)[..3], ["kill db", "stop app", "recreate lb"]);
+}
+
+#[test]
+fn leader_of_replicas_that_talk_to_each_other_is_tried_first() {
+    let peers = (
+        "  - {step: exec client,",
+        "  - {step: exec app1, command: curl app2}\n  - {step: exec client,",
     );
+    let leader = ("proxies 2 app1 app2", "proxies 1 app1");
+    let settings = "only: app, budget: 2m, rules: {fails_over: false}";
+    let results = project(settings, &[peers, leader]).explore(|_| {});
+    let mut first = names(&results)[..3].to_vec();
+    first.sort_unstable();
+    let expected = [
+        "partition busiest:app*",
+        "pause busiest:app*, failover",
+        "pause busiest:app*, failover, idle",
+    ];
+    assert_eq!(first, expected);
+}
+
+#[test]
+fn only_the_named_experiments_run() {
+    let results = project("experiments: ['pause db, idle', cut]", &[]).explore(|_| {});
+    let names = names(&results);
+    assert!(names.contains(&"pause db, idle") && names.contains(&"cut app > db"));
+    assert!(
+        names
+            .iter()
+            .all(|name| name.starts_with("cut ") || *name == "pause db, idle")
+    );
+    assert!(results.not_covered.not_run.is_empty());
+
+    let mut sim = project("experiments: kil", &[]);
+    let refusal = sim.try_explore(|_| {}).unwrap_err();
+    assert_eq!(refusal.message, "there is no experiment `kil`");
+    assert!(sim.calls(&["create"]).is_empty());
+    let error = project("experiments: kill cache", &[])
+        .explore(|_| {})
+        .error;
+    assert_eq!(
+        error.unwrap().message,
+        "this cluster has no experiment `kill cache`"
+    );
+}
+
+#[test]
+fn run_ends_close_to_its_budget() {
+    let settings = "only: db, budget: 1m, damage_after: 40s, experiments: [recreate, new-address]";
+    let results = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
+    assert!(results.seconds < 120.0, "{}", results.seconds);
+    assert_eq!((results.findings.len(), results.unconfirmed.len()), (1, 0));
 }
 
 #[test]

@@ -40,8 +40,23 @@ fn loss_that_does_not_repeat_is_a_finding_until_it_is_accepted() {
 fn work_that_returns_before_it_counts_as_damage_is_not_lost() {
     let start = format!("{LOSES_ONCE}; later 100 move /data/aside /data/notes");
     let results = project_with_work("budget: 40s", &start).explore(|_| {});
-    assert!(results.experiments[0].seconds > 100.0);
+    assert!(results.experiments.len() > 3 && results.seconds > 100.0);
+    assert_eq!(results.experiments[0].missing_writes, 0);
     assert_eq!(results.cause(), None);
+}
+
+#[test]
+fn loss_that_shows_after_its_experiment_has_a_reproducer_that_waits_for_it() {
+    let start = "later 12 move /data/notes /data/aside";
+    let mut sim = project_with_work("experiments: stop db, damage_after: 30s", start);
+    let results = sim.explore(|_| {});
+    assert_eq!(describe(&results.findings), ["keeps stop db"]);
+    let finding = &results.findings[0];
+    assert_eq!((finding.runs, finding.failed_runs), (3, 3));
+    sim.assert_reports(Format::Terminal, "It has failed in 3 of 3 runs");
+    let test = format!("test --file {}", finding.reproducer);
+    sim.kitchen(&test).exits(10);
+    sim.edit(start, "true").kitchen(&test).succeeds();
 }
 
 #[test]
@@ -50,7 +65,7 @@ fn loss_outlives_an_interrupted_confirmation() {
     let first = sim.explore(|options| {
         let stop = options.stop.soon.clone();
         tokio::spawn(async move {
-            tokio::time::sleep(Duration::from_secs(40)).await;
+            tokio::time::sleep(Duration::from_secs(28)).await;
             stop.cancel();
         });
     });

@@ -8,6 +8,7 @@ use banquet_core::state::unique_id;
 use banquet_core::{Session, SessionOptions};
 use banquet_sdk::names::RunId;
 use banquet_system::cleanup;
+use kitchen::report::exploration::text::describe_update;
 
 use super::command::DEADLINE;
 
@@ -43,6 +44,11 @@ pub async fn run(
         stop: Default::default(),
     };
     change(&mut options);
-    let work = cleanup::complete(Box::pin(explore(&workspace, &options, &|_| {})));
+    let began = tokio::time::Instant::now();
+    let show = |update| {
+        let text = describe_update(&update, "kitchen");
+        println!("{:4} {text}", began.elapsed().as_secs());
+    };
+    let work = cleanup::complete(Box::pin(explore(&workspace, &options, &show)));
     tokio::time::timeout(DEADLINE, work).await.unwrap()
 }

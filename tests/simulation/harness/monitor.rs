@@ -70,11 +70,12 @@ pub fn count_request(
     flow.attempts += 1;
     flow.refused += u64::from(progress == Progress::Refused);
     let peer = traffic.peers.entry(remote).or_default();
-    let counts = if is_outgoing {
-        &mut peer.sent
+    let (counts, answers) = if is_outgoing {
+        (&mut peer.sent, &mut peer.received)
     } else {
-        &mut peer.received
+        (&mut peer.received, &mut peer.sent)
     };
+    answers.packets += u64::from(progress == Progress::Delivered);
     counts.packets += 1;
     counts.attempts += 1;
     counts.messages += u64::from(progress == Progress::Delivered);

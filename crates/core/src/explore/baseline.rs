@@ -25,7 +25,7 @@ const SETTLING_TIME: Duration = Duration::from_secs(10);
 /// With so few writes, a quick worker that seldom looks for jobs seems slow. So more follow if the budget allows it.
 const TIMED_WRITES: u32 = 12;
 const MAX_TIMED_WRITES: u32 = 80;
-const TIMING_BUDGET: Duration = Duration::from_secs(12);
+const TIMING_BUDGET: Duration = Duration::from_secs(6);
 
 /// Also returns each member that has addressed a server outside of the cluster, with the port.
 pub(super) async fn measure<'a>(

@@ -98,8 +98,8 @@ impl Copies {
         if self.conditions.len() > 1 && stack.host_ports().next().is_some() {
             self.make_ports_private(journal, &labs[0], writer).await?;
         }
-        let commands = [&settings.prepare, &settings.check, &settings.write];
-        let may_disturb = commands.iter().any(|command| command.is_some());
+        let may_disturb =
+            stack.has_setup_commands() || settings.check.is_some() || settings.write.is_some();
         if self.conditions.len() > 1 && settings.concurrency.is_none() && may_disturb {
             self.conditions[1] = ready;
             if let Some(reason) = self.find_disturbance(labs, writer).await? {
@@ -195,6 +195,9 @@ fn find_obstacle(workspace: &Workspace) -> Option<&'static str> {
         }
         None if !workspace.is_local() => {
             "the machines are not containers or sandboxes on this workstation. `--concurrency` allows further copies"
+        }
+        None if stack.settings.upgrade_command.is_some() => {
+            "the baseline cannot show that `--upgrade-command` may run several times at once. `--concurrency` allows that"
         }
         _ => return None,
     })

@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use crate::explore::model::{
-    Effect, Experiment, Exploration, Finding, Severity, Stack, UPGRADE_FAULTS,
+    Effect, Experiment, Exploration, FAILOVER, Finding, Severity, Stack, UPGRADE_FAULTS,
 };
 use crate::explore::rules::{self, Rule, are_related};
 use crate::explore::scenarios::RECREATE;
@@ -145,6 +145,11 @@ impl Finding {
     /// One bug damages work at several messages and under several faults. But a client that crashes cannot handle
     /// the error of a cut, so it has bugs of its own.
     fn explains_work(&self, new: &Self) -> bool {
+        // Whether a `read` has shown the writes of a former leader is a matter of chance.
+        let is_of_leader = |own: &Self| own.evidence.kind.contains(&format!(" {FAILOVER}"));
+        if is_of_leader(self) && is_of_leader(new) {
+            return true;
+        }
         if self.has_lost_finished_work() != new.has_lost_finished_work() {
             return false;
         }

@@ -110,7 +110,8 @@ impl<'a> Register<'a> {
     /// The finding or suspicion with this reproducer.
     pub fn find(&mut self, reproducer: &str) -> Option<&mut Finding> {
         let results = &mut self.results;
-        let mut all = results.findings.iter_mut().chain(&mut results.unconfirmed);
+        let known = results.findings.iter_mut().chain(&mut results.accepted);
+        let mut all = known.chain(&mut results.unconfirmed);
         all.find(|finding| finding.reproducer == reproducer)
     }
 
@@ -143,7 +144,9 @@ impl<'a> Register<'a> {
     ) -> bool {
         let stack = self.stack;
         let is_own = |other: &mut Finding| Some(&other.reproducer) == earlier;
-        let own: Vec<Finding> = self.results.findings.extract_if(.., is_own).collect();
+        let mut own: Vec<Finding> = self.results.findings.extract_if(.., is_own).collect();
+        let was_shown = !own.is_empty();
+        own.extend(self.results.accepted.extract_if(.., is_own));
         for other in &own {
             finding.absorb(other);
         }
@@ -156,7 +159,7 @@ impl<'a> Register<'a> {
             finding.confirmed && !other.is_open && stack.may_merge(&finding, other)
         };
         let mut replaced: Vec<Finding> = results.findings.extract_if(.., is_replaced).collect();
-        let is_announced = !own.is_empty() || !replaced.is_empty();
+        let is_announced = was_shown || !replaced.is_empty();
         replaced.extend(results.unconfirmed.extract_if(.., is_replaced));
         for other in &replaced {
             finding.absorb(other);

@@ -26,6 +26,7 @@ mod while_starting;
 
 pub(super) use new_address::NEW_ADDRESS;
 pub(super) use recreate::RECREATE;
+pub(super) use restart::RESTART;
 pub(super) use sweep::SWEEP_CUT;
 
 use crate::explore::model::{Effect, FAILOVER, Scenario};

@@ -155,7 +155,12 @@ impl<'a> Writer<'a> {
     }
 
     /// On machines that are set up. With `is_new`, they have not been through the stages that lead to it.
-    pub fn experiment(&self, experiment: &Experiment, is_new: bool) -> Vec<Line> {
+    pub fn experiment(
+        &self,
+        experiment: &Experiment,
+        is_new: bool,
+        time_left: Duration,
+    ) -> Vec<Line> {
         let mut work = self.write_work(Purpose::Search, true);
         if let Some(mut lines) = self.write_stage(experiment, work.clone(), (1, false)) {
             lines.retain(|line| is_new || line.round == OWN_ROUND);
@@ -166,7 +171,7 @@ impl<'a> Writer<'a> {
             _ => self.probe_before(experiment),
         };
         if let Some(keys) = work.as_mut().filter(|_| experiment.scenario.is_sweep()) {
-            let share = self.stack.settings.budget() / SWEEP_SHARE;
+            let share = time_left.min(self.stack.settings.budget() / SWEEP_SHARE);
             keys["budget"] = seconds(share.clamp(SHORTEST_SWEEP, LONGEST_SWEEP)).into();
         }
         let script = self.write_script(experiment, |_| Some(Purpose::Search));
@@ -183,8 +188,11 @@ impl<'a> Writer<'a> {
 
     /// After a `rest`, a new piece of work must get through. Its `read` shows what has become of the earlier ones.
     pub fn audit(&self, rest: Duration) -> Vec<Line> {
-        let window = seconds(self.stack.settings.limit(&RECOVERS));
-        let keys = json!({"within": window, "count": 1, "allow_hangs": true});
+        let settings = &self.stack.settings;
+        let lag = settings.limit(&KEEPS).max(settings.limit(&RECOVERS));
+        let [limit, lag] = [lag + self.hang_limit(), lag].map(seconds);
+        let keys =
+            json!({"within": limit, "limit": limit, "lag": lag, "count": 1, "allow_hangs": true});
         let probe = self.steps().with_work().probe(Duration::ZERO, keys);
         Phase::Health.lines([sleep(rest), probe])
     }

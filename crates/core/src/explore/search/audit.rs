@@ -11,7 +11,7 @@ use super::copy::{Condition, CopyState, LATE_DAMAGE, Life, Past, Task};
 use super::state::{GRACE, Search};
 use crate::event::Failure;
 use crate::explore::findings::contract::refuse_commands;
-use crate::explore::model::{Experiment, Observation, Trace};
+use crate::explore::model::{Experiment, Observation, Trace, Writes};
 use crate::explore::rules::{self, Breach, KEEPS, ONCE, Rule, Symptom, describe_event};
 use crate::timeline::work::{Damage, Problem, ProblemKind, Sweep};
 use crate::verdict::text::count_of;
@@ -191,18 +191,26 @@ impl Search<'_> {
         refuse_commands(problem)
     }
 
-    /// Judges the writes of a copy after a run in which new work has got through.
+    /// Judges the writes of a copy after a run.
     pub(super) fn take_writes(&mut self, number: usize, seen: &Observation) {
-        let CopyState {
-            life, condition, ..
-        } = &mut self.copies[number];
-        let Some(read_at) = seen
-            .writes
-            .read_at
-            .filter(|_| *condition != Condition::Broken)
-        else {
+        let copy = &mut self.copies[number];
+        let (life, Some(read_at)) = (&mut copy.life, seen.writes.read_at) else {
             return;
         };
+        if copy.condition == Condition::Broken {
+            // Work may be missing only because the cluster is down, but a double is there.
+            let is_double = |damage: &Damage| damage.kind == ProblemKind::Doubled;
+            life.writes.damage.retain(|damage| !is_double(damage));
+            life.writes.damage.extend(
+                seen.writes
+                    .damage
+                    .iter()
+                    .filter(|own| is_double(own))
+                    .cloned(),
+            );
+            life.writes.read_at = Some(read_at);
+            return life.forget(&[]);
+        }
         let earlier = list_losses(life);
         life.writes = seen.writes.clone();
         life.forget(&[]);
@@ -227,6 +235,26 @@ impl Search<'_> {
                 self.count_missing(&history[loss.suspect].experiment, loss.damage.len());
             }
         }
+    }
+
+    /// A broken copy cannot be watched any longer, so new machines must decide about its missing writes.
+    pub(super) fn abandon_writes(&mut self, number: usize) {
+        let copy = &self.copies[number];
+        let Some(read_at) = copy
+            .life
+            .writes
+            .read_at
+            .filter(|_| copy.condition == Condition::Broken)
+        else {
+            return;
+        };
+        let history = copy.life.history.clone();
+        for loss in list_losses(&copy.life) {
+            let is_fact = loss.rule.word == ONCE.word
+                && read_at >= loss.since + self.stack.settings.limit(&ONCE);
+            self.suspect_loss(&loss, &history, (!is_fact).then_some(number), read_at);
+        }
+        self.copies[number].life.writes = Writes::default();
     }
 
     fn count_missing(&mut self, experiment: &Experiment, count: usize) {

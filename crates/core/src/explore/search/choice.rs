@@ -27,6 +27,12 @@ impl Search<'_> {
     /// At most `room` copies may be busy. The search has ended if it has no job while none runs.
     pub fn choose_job(&mut self, now: Instant, room: usize) -> Option<Assignment> {
         self.advance_inquiries(now);
+        // Their machines are needed for the last reproducer.
+        if self.is_ending() {
+            self.copies
+                .iter_mut()
+                .for_each(|copy| copy.life.writes.damage.clear());
+        }
         let is_awake = |copy: &&CopyState| match copy.task {
             None | Some(Task::Audit | Task::Remove) => false,
             Some(_) => copy.progress.waited(now) < SLEEP_AFTER,
@@ -50,7 +56,11 @@ impl Search<'_> {
     pub fn is_needless(&self, number: usize, now: Instant) -> bool {
         let copy = &self.copies[number];
         let origin = self.inquiries.iter().find(|own| own.origin == Some(number));
-        let is_waiting = origin.is_some() || copy.has_losses();
+        // A sweep ends by itself, and may have met damage already.
+        let is_sweep = copy
+            .find_experiment()
+            .is_some_and(|own| own.scenario.is_sweep());
+        let is_waiting = origin.is_some() || copy.has_losses() || is_sweep;
         match &copy.task {
             Some(Task::Confirm) => self.find_candidate(number).is_none(),
             Some(Task::FillPage { .. } | Task::Remove) | None => false,
@@ -63,7 +73,7 @@ impl Search<'_> {
     }
 
     pub(super) fn expected_setup(&self) -> Duration {
-        self.writer.setup_time.min(LONGEST_EXPECTED_SETUP)
+        Duration::from_secs(self.writer.setup_time.as_secs()).min(LONGEST_EXPECTED_SETUP)
     }
 
     /// The idle copy whose machines are worth least, or are new already.
@@ -142,7 +152,8 @@ impl Search<'_> {
         next.skipped_rules = settled.map(|(rule, _)| *rule).collect();
         let copy = &self.copies[number];
         let is_new = !copy.fits(&next) || copy.life.history.is_empty();
-        let (name, lines) = (next.name(), self.writer.experiment(&next, is_new));
+        let name = next.name();
+        let lines = self.writer.experiment(&next, is_new, self.deadline - now);
         self.assign(number, Task::Try(next.into()), &name, lines)
     }
 
@@ -164,7 +175,12 @@ impl Search<'_> {
             None => (self.find_free()?, now + self.expected_setup()),
         };
         let end = start + next.length();
-        (end < self.deadline && end + scenario.cost < self.deadline + GRACE).then_some(number)
+        let grace = if scenario.is_sweep() {
+            Duration::ZERO
+        } else {
+            GRACE
+        };
+        (end < self.deadline && end + scenario.cost < self.deadline + grace).then_some(number)
     }
 
     /// The other stages of an upgrade will need machines as soon as its plain form has ended.

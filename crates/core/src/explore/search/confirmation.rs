@@ -76,7 +76,7 @@ impl Search<'_> {
         let first = &candidate.rounds.experiments[0];
         let wait = match breach.severity {
             _ if self.is_ending() && inquiry.filed.is_none() => return false,
-            _ if candidate.copy.is_some() => return may_end_late || now < end,
+            _ if candidate.copy.is_some() => return candidate.role == Role::Suspect || now < end,
             _ if may_end_late => return is_decisive || now < end,
             _ if first.stage.is_some() && !rule.is_about_work() => self.writer.stages().window,
             // A member that has ended fails a test at once.
@@ -149,6 +149,7 @@ impl Search<'_> {
         self.register.note(match (role, faults.len()) {
             (Role::Suspect, _) => format!("Confirming on new machines: {name}"),
             (Role::Repeat, _) => format!("Repeating the reproducer of {name}"),
+            _ if !faults[0].has_requests => format!("Trying without requests: {name}"),
             (_, count) if count == 1 || candidate.rounds.are_alternatives => {
                 format!("Trying {event}")
             }
@@ -174,7 +175,11 @@ impl Search<'_> {
                 Some(doubt) => doubt,
                 None => return self.judge_test((index, position), candidate, seen),
             },
-            JobEnd::Refused(failure) | JobEnd::NotSetUp(failure) => failure.message,
+            JobEnd::Refused(failure) => {
+                candidate.doubts = ATTEMPTS;
+                failure.message
+            }
+            JobEnd::NotSetUp(failure) => failure.message,
             JobEnd::Done | JobEnd::Cancelled => return,
         };
         // A copy that has never worked does not use up the attempts.
@@ -290,6 +295,7 @@ impl Search<'_> {
 
         let inquiry = &mut self.inquiries[index];
         let lines = inquiry.write(&self.writer, &rounds);
+        let is_brief = self.stack.settings.fail_fast || self.stack.accepts(&finding);
         let earlier = inquiry.filed.replace(finding.reproducer.clone());
         self.register.withdraw(&inquiry.suspicion.finding);
         if !self.register.file(finding, lines, earlier.as_ref()) {
@@ -297,7 +303,7 @@ impl Search<'_> {
         }
         inquiry.candidates.truncate(position);
         inquiry.offer(&self.writer, Role::Simpler, simpler);
-        if !self.stack.settings.fail_fast {
+        if !is_brief {
             let repeats = vec![rounds.clone(); WANTED_RUNS - 1];
             inquiry.offer(&self.writer, Role::Repeat, repeats);
         }
@@ -324,7 +330,8 @@ impl Search<'_> {
 
     /// Whether the `finding` of a milder test is an accepted one with another symptom, and so maybe another bug.
     fn would_hide(&self, finding: &Finding, suspicion: &Suspicion) -> bool {
-        self.stack.accepts(finding)
+        let mut accepted = self.results().accepted.iter();
+        (self.stack.accepts(finding) || accepted.any(|known| self.stack.may_merge(known, finding)))
             && !self.stack.accepts(&suspicion.finding)
             && !suspicion.experiment.cast.has_group()
             && finding.evidence.kind != suspicion.finding.evidence.kind

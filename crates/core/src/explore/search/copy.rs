@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::explore::model::{Experiment, Observation, Progress, Writes};
+use crate::explore::model::{Experiment, FAILOVER, Observation, Progress, Writes};
 
 /// Before the search ends, each copy is read once more, so long after its last fault.
 pub(super) const LATE_DAMAGE: Duration = Duration::from_secs(20);
@@ -127,6 +127,14 @@ impl CopyState {
                 last.is_none_or(|last| stage.follows(last))
             }
             None if experiment.scenario.fills_volumes => self.life.has_memory_volumes,
+            // After another fault of the store, its peers may elect no leader for a while.
+            None if experiment.scenario.variation == FAILOVER => {
+                let peers = &experiment.cast.target.peers;
+                history.all(|past| {
+                    past.scenario.is_of_link()
+                        || past.cast.members().all(|member| !peers.contains(member))
+                })
+            }
             // Any other fault of the store may have made it save the prepared data.
             None if experiment.needs_unsaved_data() => {
                 let store = &experiment.cast.target.service;

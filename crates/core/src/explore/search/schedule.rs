@@ -10,7 +10,7 @@ use crate::explore::model::{
     Cast, Effect, Experiment, Exploration, Extent, FAILOVER, Form, Hazard, Request, Scenario,
     Severity, Stack, Survey, Target, Timing, hash,
 };
-use crate::explore::scenarios::{self, switches_off};
+use crate::explore::scenarios::{self, RECREATE, switches_off};
 use crate::timeline::work::MessageFault;
 use crate::verdict::duration;
 
@@ -42,11 +42,12 @@ impl Search<'_> {
         let running = self.list_running();
         let trials = results.experiments.iter().map(|trial| trial.name.clone());
         let tried: HashSet<String> = trials.chain(running.map(Experiment::name)).collect();
-        let times = Times::new(results);
+        let times = Times::new(results, self.expected_setup());
         let mut coverage = Coverage::default();
         let mut kinds = HashSet::new();
         let mut touched = HashSet::new();
         let mut open = Vec::new();
+        let is_named = !self.stack.settings.experiments.is_empty();
         for mut experiment in [self.list_stages(), self.list_faults()].concat() {
             let name = experiment.name();
             if tried.contains(&name) {
@@ -57,7 +58,7 @@ impl Search<'_> {
                 }
             } else if !self.foreign.contains(&name)
                 && results.not_covered.is_possible(&name)
-                && let Some(length) = times.fit_length(&experiment)
+                && let Some(length) = times.fit_length(&experiment, is_named)
             {
                 experiment.least_length = length;
                 open.push(experiment);
@@ -202,6 +203,7 @@ impl Coverage {
                 // A worth above 1 is for the first try of the plain form.
                 let worth = match (count, experiment.form) {
                     (0, Form::Plain) => scenario.worth,
+                    (0, Form::Idle) if scenario.variation == FAILOVER => scenario.worth,
                     _ => scenario.worth.min(1.0),
                 };
                 let chance = likelihood(*hazard, &target);
@@ -257,14 +259,17 @@ struct Times<'a> {
     starts: HashMap<&'a str, f64>,
     /// The slowest one, by service.
     failovers: HashMap<&'a str, f64>,
+    /// The start of all members stands for one that is not measured yet.
+    setup: Duration,
 }
 
 impl<'a> Times<'a> {
-    fn new(results: &'a Exploration) -> Self {
+    fn new(results: &'a Exploration, setup: Duration) -> Self {
         let mut starts = HashMap::new();
         let mut failovers = HashMap::new();
         for trial in &results.experiments {
-            if let Some(recovery) = trial.recovery.filter(|_| switches_off(&trial.fault)) {
+            let is_restart = switches_off(&trial.fault) || trial.fault == RECREATE.fault;
+            if let Some(recovery) = trial.recovery.filter(|_| is_restart) {
                 let quickest = starts.entry(trial.target.as_str()).or_insert(recovery);
                 *quickest = recovery.min(*quickest);
             }
@@ -273,33 +278,38 @@ impl<'a> Times<'a> {
                 *slowest = outage.max(*slowest);
             }
         }
-        Self { starts, failovers }
+        Self {
+            starts,
+            failovers,
+            setup,
+        }
     }
 
-    /// The least length of its fault. `None` if that cannot be known yet.
-    fn fit_length(&self, experiment: &Experiment) -> Option<Duration> {
+    /// The least length of its fault. `None` if that cannot be known yet, unless the user has named the experiment.
+    fn fit_length(&self, experiment: &Experiment, is_named: bool) -> Option<Duration> {
         let target = &experiment.cast.target;
         let failover = self.failovers.get(&*target.service).copied();
         Some(match experiment.scenario.timing {
             Timing::Fixed => Duration::ZERO,
-            Timing::AfterStart => experiment.length() + self.start_of(target),
+            Timing::AfterStart => experiment.length() + self.start_of(target).unwrap_or(self.setup),
             Timing::AfterFailover => {
                 duration(failover.unwrap_or_default().ceil()) + FAILOVER_MARGIN
             }
+            Timing::DuringFailover if is_named && failover.is_none() => FAILOVER_MARGIN,
             Timing::DuringFailover => duration((failover? * FAILOVER_SHARE * 10.0).round() / 10.0),
         })
     }
 
-    fn start_of(&self, target: &Target) -> Duration {
+    fn start_of(&self, target: &Target) -> Option<Duration> {
         let singles = target.singles().iter();
         let times = singles.filter_map(|single| self.starts.get(&*single.name));
-        Duration::from_secs(times.copied().fold(0.0, f64::max) as u64)
+        times.map(|time| Duration::from_secs(*time as u64)).max()
     }
 
     fn cost_of(&self, experiment: &Experiment) -> Duration {
         let mut cost = experiment.length() + experiment.scenario.cost;
         if !experiment.restarted_services().is_empty() {
-            cost += self.start_of(&experiment.cast.target);
+            cost += self.start_of(&experiment.cast.target).unwrap_or_default();
         }
         cost
     }

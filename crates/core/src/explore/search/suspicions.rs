@@ -104,11 +104,13 @@ impl Search<'_> {
         suspicion.finding.is_open = origin.is_some();
         let rounds = self.write_suspect(&suspicion);
         let mut finding = suspicion.finding.clone();
+        // A check can fail by itself, but damaged work is a fact.
+        let is_fact = origin.is_none() && finding.has_damaged_work();
         let mut inquiry = match self.find_inquiry(&suspicion.experiment, suspicion.symptom.rule) {
             Some(index) if self.inquiries[index].best.is_some() => return,
             Some(index) => self.inquiries.remove(index),
             None => {
-                if !self.stack.accepts(&finding) && !self.is_expected(&finding) {
+                if !is_fact && !self.stack.accepts(&finding) && !self.is_expected(&finding) {
                     self.register
                         .show(Update::Suspected(finding.clone().into()));
                 }
@@ -118,18 +120,20 @@ impl Search<'_> {
             }
         };
         let listed = self.register.find(&inquiry.suspicion.finding.reproducer);
-        finding.runs = listed.map_or(0, |listed| listed.runs);
+        (finding.runs, finding.doubt) =
+            listed.map_or((0, None), |own| (own.runs, own.doubt.clone()));
         self.register.withdraw(&inquiry.suspicion.finding);
         if !inquiry.has_begun || origin.is_none() {
             let simpler = self.list_simpler(&suspicion, None);
             inquiry.offer(&self.writer, Role::Simpler, simpler);
         }
-        // In a group, the guilty service may be another than the accepted one.
-        let is_accepted = self.stack.accepts(&finding) && !suspicion.experiment.cast.has_group();
+        // The guilty service of a group, or the guilty one of two experiments, may be another than the accepted one.
+        let is_clear =
+            !suspicion.experiment.cast.has_group() && (suspicion.rivals.is_empty() || !is_fact);
+        let is_accepted = is_clear && self.stack.accepts(&finding);
         (inquiry.suspicion, inquiry.origin) = (suspicion, origin);
         let lines = inquiry.write(&self.writer, &rounds);
-        // A check can fail by itself, but damaged work is a fact.
-        if origin.is_none() && (is_accepted || finding.has_damaged_work()) {
+        if is_fact || (is_accepted && origin.is_none()) {
             let reproducer = finding.reproducer.clone();
             if !self.register.file(finding, lines, inquiry.filed.as_ref()) || is_accepted {
                 return;

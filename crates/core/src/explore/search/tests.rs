@@ -43,8 +43,8 @@ fn begin(stack: &Stack, copies: usize, now: Instant) -> Search<'_> {
     )
 }
 
-/// Lets each job pass in ten seconds, and returns their names. The first `lost` job loses one write for good.
-fn run(search: &mut Search<'_>, now: &mut Instant, lost: &str) -> Vec<String> {
+/// Lets each job pass in ten seconds, and returns their names. The job `lost` loses a write, and `cancelled` breaks its copy once.
+fn run(search: &mut Search<'_>, now: &mut Instant, lost: &str, cancelled: &str) -> Vec<String> {
     let mut names = Vec::new();
     let mut damage = Vec::new();
     while let Some((copy, job)) = search.choose_job(*now, 1) {
@@ -69,7 +69,13 @@ fn run(search: &mut Search<'_>, now: &mut Instant, lost: &str) -> Vec<String> {
         }
         seen.writes.damage = damage.clone();
         seen.writes.read_at = Some(*now);
-        search.finish(copy, JobEnd::Ran(seen.into())).unwrap();
+        let is_cancelled = job.name == cancelled && !names.contains(&job.name);
+        let end = if is_cancelled {
+            JobEnd::Cancelled
+        } else {
+            JobEnd::Ran(seen.into())
+        };
+        search.finish(copy, end).unwrap();
         names.push(job.name);
     }
     names
@@ -79,7 +85,7 @@ fn run(search: &mut Search<'_>, now: &mut Instant, lost: &str) -> Vec<String> {
 fn each_fault_comes_once_before_any_comes_twice_and_the_budget_ends_them() {
     let stack = open("check: ./smoke, budget: 2m");
     let mut now = Instant::now();
-    let names = run(&mut begin(&stack, 1, now), &mut now, "");
+    let names = run(&mut begin(&stack, 1, now), &mut now, "", "");
     let faults = names[..7].iter().map(|name| name.split(' ').next());
     assert_eq!(std::collections::HashSet::<_>::from_iter(faults).len(), 7);
     assert!((11..=14).contains(&names.len()), "{names:?}");
@@ -90,7 +96,7 @@ fn search_goes_on_while_a_write_is_missing_and_blames_its_writer() {
     let stack = open("write: ./w, read: ./r, experiments: [stop, pause], budget: 5m");
     let mut now = Instant::now();
     let mut search = begin(&stack, 1, now);
-    let names = run(&mut search, &mut now, "stop web");
+    let names = run(&mut search, &mut now, "stop web", "");
     let mut later = names.iter().skip_while(|name| *name != "stop web");
     assert!(later.nth(1).unwrap().starts_with("pause"), "{names:?}");
     let findings = search.into_results().findings;
@@ -99,6 +105,16 @@ fn search_goes_on_while_a_write_is_missing_and_blames_its_writer() {
         findings[0].reproducer,
         ".kitchen/explore/keeps-stop-web.yml"
     );
+}
+
+#[test]
+fn missing_write_outlives_its_copy() {
+    let stack = open("write: ./w, read: ./r, experiments: [stop web, pause], budget: 5m");
+    let mut now = Instant::now();
+    let mut search = begin(&stack, 1, now);
+    let names = run(&mut search, &mut now, "stop web", "pause db");
+    assert!(names.contains(&"confirm stop web".into()), "{names:?}");
+    assert_eq!(search.into_results().unconfirmed[0].rule, "keeps");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::explore::findings::contract::describe_page;
 use crate::explore::findings::judge::{find_doubt, find_symptoms, summarize};
 use crate::explore::findings::register::Notice;
 use crate::explore::model::{
-    Effect, Experiment, Exploration, Form, JobEnd, Observation, Phase, Trace, Update, Writes,
+    Effect, Experiment, Exploration, Form, JobEnd, Observation, Phase, Trace, Update, refuse,
 };
 use crate::explore::rules::Purpose;
 use crate::explore::scenarios::{self, SWEEP_CUT};
@@ -47,6 +47,7 @@ impl Search<'_> {
             }
             _ => {}
         }
+        self.abandon_writes(number);
         self.release_origin(number);
         Ok(())
     }
@@ -64,16 +65,21 @@ impl Search<'_> {
 
     /// Fails if a word of `--experiment` fits nothing on this map.
     pub fn check_selection(&self) -> Result<(), Failure> {
-        let faults = self.list_faults();
-        let mut words = self.stack.settings.experiments.iter();
-        match words.find(|word| !faults.iter().any(|fault| is_called(fault, word))) {
-            // The stages of an upgrade are known only after the first one.
-            Some(word) if !self.stack.is_upgrade() => {
-                let message = format!("this cluster has no experiment `{word}`");
-                Err(Failure::new(Cause::Config, message).hint("Names have the services of the map, as in `kill db` or `cut web > db, long`. Some faults need `--write`, a link or replicas."))
-            }
-            _ => Ok(()),
-        }
+        let all = [self.list_faults(), self.list_stages()].concat();
+        // The first stage of an upgrade shows which others it has, and these whether it has idle ones.
+        let upgrade = self.results().upgrade.as_ref();
+        let is_known = upgrade.is_none_or(|own| !own.changes.is_empty() && self.part.1 == 1);
+        let mut words = self
+            .stack
+            .settings
+            .experiments
+            .iter()
+            .filter(|word| is_known && (upgrade.is_none() || !word.ends_with("idle")));
+        let Some(word) = words.find(|word| !all.iter().any(|own| is_called(own, word))) else {
+            return Ok(());
+        };
+        let hint = "Names have the services of the map, as in `kill db` or `cut web > db, long`. Some faults need `--write`, a link or replicas.";
+        Err(refuse(format!("this cluster has no experiment `{word}`")).hint(hint))
     }
 
     fn update_copy(&mut self, number: usize, task: &Task, end: &JobEnd) {
@@ -94,8 +100,6 @@ impl Search<'_> {
         };
         if copy.is_renewing || copy.condition == Condition::Absent {
             copy.life = Life::default();
-        } else if copy.condition == Condition::Broken {
-            copy.life.writes = Writes::default();
         }
         match end {
             JobEnd::NotSetUp(failure) => self.count_failed_setup(number, task, failure),
@@ -186,6 +190,9 @@ impl Search<'_> {
             return Ok(());
         }
         let experiment = self.learn_from_stage(experiment, trace)?;
+        if is_plain_upgrade(&experiment) && trace.failure().is_none() {
+            self.check_selection()?;
+        }
         self.look_for_page(trace)?;
         self.suspect_last_experiment(number, trace);
         let name = experiment.name();

@@ -8,7 +8,7 @@ use super::state::Search;
 use crate::explore::model::{
     Cast, Effect, Experiment, Extent, Form, Phase, Rounds, Severity, Survey, Timing, Traffic, split,
 };
-use crate::explore::rules::{KEEPS, Purpose, Rule, Symptom, are_related};
+use crate::explore::rules::{FAILS_OVER, KEEPS, Purpose, Rule, Symptom, are_related};
 use crate::explore::scenarios;
 use crate::timeline::work::MessageFault;
 
@@ -164,6 +164,10 @@ fn list_milder(experiment: &Experiment, symptom: &Symptom) -> Vec<Experiment> {
         index += 1;
     }
     list.reverse();
+    // Each loss of a replica needs a failover.
+    if symptom.rule.word == FAILS_OVER.word && experiment.scenario.effect == Effect::Silences {
+        list.insert(0, scenarios::RESTART.on(&experiment.cast.target));
+    }
     // A plain fault would damage the work only by luck.
     if experiment.scenario.is_exact && symptom.rule.is_about_work() {
         list.retain(|milder| milder.scenario.is_exact);

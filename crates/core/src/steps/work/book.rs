@@ -53,7 +53,11 @@ impl Entry {
 
     pub(super) fn update(&mut self, counts: Vec<u32>) {
         self.was_complete |= self.is_complete() && !self.is_doubled();
+        let was_doubled = self.is_doubled();
         self.counts = counts;
+        if self.is_doubled() != was_doubled {
+            self.amiss_since = None;
+        }
         let is_amiss = !self.is_complete() || self.is_doubled();
         self.amiss_since = is_amiss.then(|| self.amiss_since.unwrap_or_else(Instant::now));
     }

@@ -23,7 +23,8 @@ impl Memory {
     pub(super) fn add_book(&mut self, book: &Book) {
         self.sources.clone_from(&book.sources);
         let ids = (0..).map(|piece| book.ids.number(piece));
-        self.entries.extend(ids.zip(book.entries.iter().cloned()));
+        let entries = ids.zip(book.entries.iter().cloned());
+        self.entries.extend(entries.skip(book.first_judged));
     }
 
     /// Takes one listing for each source.

@@ -1,6 +1,6 @@
 //! Sets each fault at each message, each time in a new piece of work, until one does damage.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -107,9 +107,9 @@ impl Trials<'_, '_> {
             });
             let mut messages: Vec<usize> = fitting.collect();
             messages.sort_by_key(|message| Some(message + 1) < self.program.first);
-            // A crash at an early message often shows the same bug as a cut there. One at a late message has its own.
+            // A crash at an early message often shows the same bug as a cut there. One in the middle has its own.
             if fault == MessageFault::KillClient && self.client.is_remembered() {
-                messages.reverse();
+                messages = spread(&messages);
             }
             points.extend(messages.into_iter().map(|message| Point { message, fault }));
         }
@@ -285,5 +285,26 @@ fn describe_message(sample: &Named) -> Message {
         server: sample.link.server.clone(),
         is_reply: sample.is_reply,
         label: sample.label.clone(),
+    }
+}
+
+/// The middle comes first, and then the middle of each half. So a sweep that ends early has been everywhere.
+fn spread(messages: &[usize]) -> Vec<usize> {
+    let mut order = Vec::new();
+    let mut parts = VecDeque::from([messages]);
+    while let Some(part) = parts.pop_front() {
+        if let (before, [middle, after @ ..]) = part.split_at(part.len() / 2) {
+            order.push(*middle);
+            parts.extend([before, after]);
+        }
+    }
+    order
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn spread_order_has_each_message_once() {
+        assert_eq!(super::spread(&[1, 2, 3, 4, 5, 6]), [4, 2, 6, 1, 3, 5]);
     }
 }
