@@ -100,11 +100,12 @@ explore:
   budget: 15m
   fail_fast: false
   seed: 1
-  concurrency: 1            # or auto
+  # concurrency: 1          # or auto; by default, auto where the copies do not disturb each other
   fail_on: any              # or damage; by default, a delay fails only if `rules` has its limit
   start_timeout: 5m
   damage_after: 2m
   # only: [db]
+  # experiments: [kill, cut web > db]
   # upgrade_from: v1.4.0    # tests the upgrade from this release: docs/reference/releases.md
   # upgrade_command: ./deploy
   # entrance: [lb]          # these two are measured by default

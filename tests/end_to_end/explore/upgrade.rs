@@ -33,7 +33,8 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     assert_eq!(results["upgrade"]["changes"], json!({"store": ["files"]}));
     let advice = results["upgrade"]["advice"]["summary"].as_str().unwrap();
     assert!(advice.starts_with("Do not deploy."), "{advice}");
-    assert_eq!(ran.err.matches("After the upgrade from v1").count(), 1);
+    assert!(ran.err.contains("Suspicion (upgrades): After the upgrade"));
+    assert_eq!(ran.err.matches("Finding (upgrades)").count(), 1);
     assert_eq!(processes(&project), 0);
 
     let reproducer = finding["reproducer"].as_str().unwrap();

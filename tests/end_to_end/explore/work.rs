@@ -280,7 +280,7 @@ explore:
         Project::new()
             .file("kitchen.yml", config)
             .file("data/count", "0")
-            .start("explore --upgrade-from VERSION=1")
+            .start("explore --upgrade-from VERSION=1 -c 1")
             .wait_while_it_prints()
             .exits(10)
             .prints_in_order(&["UNSAFE", "Finding (keeps)", "It did not repeat"]);

@@ -243,9 +243,7 @@ curl -fsS \"$url?install\" >>installations
     let project = blog(port)
         .script("seed", &seed)
         .file("kitchen.yml", "explore: {rules: {recovers: 3s}}");
-    let command = format!(
-        "explore --prepare ./seed --url http://localhost:{port}/cgi-bin/home --concurrency=auto"
-    );
+    let command = format!("explore --prepare ./seed --url http://localhost:{port}/cgi-bin/home");
     let running = project.start(&command).until("[2/");
     assert!(std::net::TcpStream::connect(("127.0.0.1", port)).is_err());
     // The finding under `recreate` needs new machines, even if the load allows no second copy.

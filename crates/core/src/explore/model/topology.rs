@@ -112,8 +112,9 @@ impl Topology {
         let was_open = flow.attempts == 0;
         let was_accepted = flow.attempts > flow.refused && packets > flow.refused;
         match self.graph.listeners.get(server) {
-            Some(ports) if !ports.is_empty() => ports.contains(&port) && (was_open || was_accepted),
-            _ => was_open || (was_accepted && answers.iter().any(|link| link.messages > 0)),
+            Some(ports) if ports.is_empty() => was_open,
+            Some(ports) => ports.contains(&port) && (was_open || was_accepted),
+            None => was_open || (was_accepted && answers.iter().any(|link| link.messages > 0)),
         }
     }
 

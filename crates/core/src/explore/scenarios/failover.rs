@@ -25,7 +25,7 @@ pub(crate) static SPLIT_BRAIN: Scenario = Scenario {
     },
     effect: Effect::Splits,
     hazards: &[Hazard::Own("two leaders")],
-    worth: 2000.0,
+    worth: 3000.0,
     forms: &[Form::Long],
     ..OF_LEADER
 };
@@ -68,7 +68,7 @@ const OF_LEADER: Scenario = Scenario {
     timing: Timing::AfterFailover,
     aftermath: Duration::from_secs(15),
     cost: Duration::from_secs(18),
-    worth: 1000.0,
+    worth: 1500.0,
     chance: |_, Cast { target, .. }| match target.extent {
         Extent::Busiest => 1.0,
         _ if target.has_roles => 0.02,

@@ -12,6 +12,8 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(20);
 const GRACE: &str = "2s";
 /// Enough to meet each connection of a small pool.
 const LATER_WRITES: usize = 10;
+/// A burst must outlast the stop with which its fault begins.
+const SLOW_STOP: Duration = Duration::from_secs(10);
 const LONG_BURST_FACTOR: u32 = 4;
 
 /// `lines` lead from the fault to the recovery. `work` has the keys for the commands and their rules.
@@ -37,7 +39,8 @@ pub(crate) fn add_writers(
             let length = experiment.length();
             let interval = fit_burst(length, drain_time, piece_time);
             // The writes also go on while members stop and start. Then they end, so that they keep up no overload.
-            let rate = json!({"every": seconds(interval), "for": seconds(2 * length)});
+            let rate =
+                json!({"every": seconds(interval), "for": seconds(length + length.max(SLOW_STOP))});
             let end = if is_watched { lines.len() } else { recovery };
             surround(lines, 0..end, with_keys(work, rate));
         }

@@ -146,11 +146,18 @@ pub(super) fn is_called(experiment: &Experiment, word: &str) -> bool {
     variations.contains(&word) || experiment.fault() == word || experiment.name() == word
 }
 
-/// Its fault. Each experiment with a leader is a kind of its own.
+/// Its fault. Each experiment with a leader is a kind of its own. So are cuts in a request, which its client can repeat,
+/// and those of a worker, whose work is already acknowledged.
 fn name_kind(experiment: &Experiment) -> (&'static str, Option<bool>) {
-    let is_failover = experiment.scenario.variation == FAILOVER;
-    let has_requests = is_failover.then_some(experiment.has_requests);
-    (experiment.fault(), has_requests)
+    let Cast { target, .. } = &experiment.cast;
+    let branch = match experiment.scenario.effect {
+        _ if experiment.scenario.variation == FAILOVER => Some(experiment.has_requests),
+        Effect::AtMessages(MessageFault::Cut) => {
+            Some(target.is_requested || target.members.is_empty())
+        }
+        _ => None,
+    };
+    (experiment.fault(), branch)
 }
 
 /// Whether `--only` allows faults on `target`.
@@ -249,6 +256,8 @@ fn likelihood(hazard: Hazard, target: &Target) -> f64 {
         // The check probably does not need it.
         _ if !is_in_use => 4.0 * UNLIKELY,
         _ if target.extent == Extent::Replica => ONE_REPLICA,
+        // The experiments of a leader have tried its failover.
+        _ if target.extent == Extent::Busiest && !target.peers.is_empty() => ONE_REPLICA,
         _ => 1.0,
     }
 }
