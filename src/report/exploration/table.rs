@@ -294,7 +294,8 @@ pub fn headline(results: &Exploration) -> String {
         );
     }
     let hit = results.list_hit_services().len();
-    if hit == 0 && !results.request.is_empty() {
+    let is_on_link = |trial: &Trial| list_faults(true).contains(&&*trial.fault);
+    if hit == 0 && results.experiments.iter().any(is_on_link) {
         return format!(
             "{findings} in {done} of {}, so far only on links between services",
             count_of(planned, "experiment")

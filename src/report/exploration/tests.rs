@@ -93,7 +93,9 @@ fn progress_names_the_rule_beside_the_words() {
     let total = trials.len();
     let lines: Vec<String> = (1..)
         .zip(&trials)
-        .map(|(done, trial)| describe_update(&Update::Tried { trial, done, total }, "kitchen"))
+        .map(|(done, trial)| {
+            describe_update(&Update::Tried(trial.clone().into(), done, total), "kitchen")
+        })
         .collect();
     assert_snapshot!(lines.join("\n"));
 }

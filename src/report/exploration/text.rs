@@ -44,7 +44,10 @@ pub fn describe_update(update: &Update, program: &str) -> String {
         Update::Suspected(finding) => block(WARNING, &title("Suspicion", finding), []),
         Update::Reduced(finding) => block(
             "",
-            &format!("A simpler test shows it too: {}", finding.message),
+            &format!(
+                "A better test replaces that reproducer: {}",
+                finding.message
+            ),
             [finding.reproduce_command(program)],
         ),
         // The summary has the finding itself.

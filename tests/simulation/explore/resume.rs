@@ -85,6 +85,20 @@ fn resumed_finding_fails_again_when_it_is_no_longer_accepted() {
 }
 
 #[test]
+fn mistyped_experiment_keeps_the_last_results() {
+    let mut sim = project("experiments: stop db", &[NO_RESTART]);
+    assert_eq!(sim.explore(|_| {}).findings.len(), 1);
+    let mistyped = sim.edit("stop db}", "stop dv}").explore(|_| {});
+    assert_eq!(mistyped.cause(), Some(Cause::Config));
+    sim.edit("stop dv}", "stop db}");
+    assert_eq!(
+        sim.explore(|options| options.resume = true).findings.len(),
+        1
+    );
+    assert!(sim.calls(&["stop"]).is_empty());
+}
+
+#[test]
 fn passes_count_only_for_the_same_code() {
     let changes: [fn(&mut Simulation); 3] = [
         |sim| _ = sim.file("app/server", "new"),

@@ -45,7 +45,9 @@ pub(super) async fn measure<'a>(
         None => "There is no check, so only health checks and ports are asked. That proves little: add `--check` or `--url`.".into(),
     });
     *topology = Topology::from_baseline(stack, &seen.trace);
-    runs.iter().for_each(|run| topology.learn(&run.trace));
+    for run in &runs {
+        topology.learn(&run.trace);
+    }
     if stack.check.is_some() && !topology.is_reached && stack.settings.from.is_none() {
         require_dependence(lab, writer, topology).await?;
     }

@@ -108,6 +108,9 @@ impl Copies {
                 labs[1].destroy().await?;
             }
         }
+        if let count @ 2.. = self.conditions.len() {
+            journal.note(format!("Up to {count} copies run, as the load allows."));
+        }
         Ok(())
     }
 

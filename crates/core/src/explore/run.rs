@@ -94,8 +94,9 @@ fn check_kinds(stack: &Stack) -> Result<(), Failure> {
         let first = word.split(' ').next().unwrap_or_default();
         if !kinds.contains(&first) && !variations.contains(&&**word) {
             let kinds = kinds.join(", ");
-            let hint =
-                format!("Give the name of one, a variation such as `idle`, or a fault: {kinds}.");
+            let hint = format!(
+                "Give the name of one, a variation such as `idle`, or a fault: {kinds}. Repeat the option for several."
+            );
             return Err(refuse(format!("there is no experiment `{word}`")).hint(hint));
         }
     }
@@ -138,15 +139,14 @@ async fn search(
     }
     let writer = &baseline.writer;
     copies.prepare(journal, labs, writer, outside).await?;
-    let inputs = (baseline, std::mem::take(results));
+    let inputs = (baseline, results.clone());
     let frame = (archive.started, journal.options.part);
     let mut search = Search::new(stack, inputs, &copies.conditions, frame);
+    // A mistyped name leaves `results` without a map, so they do not replace the last ones.
+    search.check_selection()?;
     (journal.report)(Update::Mapped(search.register.results.map.clone()));
-    let mut result = search.check_selection();
-    if result.is_ok() {
-        let store = |results: &mut Exploration| archive.store(results);
-        result = dispatch(&mut search, (journal, labs), copies.capacity, store).await;
-    }
+    let store = |results: &mut Exploration| archive.store(results);
+    let result = dispatch(&mut search, (journal, labs), copies.capacity, store).await;
     *results = search.into_results();
     if stack.is_upgrade() && matches!(&result, Err(failure) if failure.cause == Cause::Config) {
         results.not_covered.not_run.clear();

@@ -34,7 +34,9 @@ impl Exploration {
             let harsher: Vec<_> = findings
                 .extract_if(.., |own| finding.explains(own))
                 .collect();
-            harsher.iter().for_each(|known| finding.absorb(known));
+            for known in &harsher {
+                finding.absorb(known);
+            }
             findings.push(finding);
         }
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
@@ -197,6 +199,10 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
     // A good upgrade fails no check.
     let is_unnoticed = results.findings.is_empty()
         && results.upgrade.is_none()
+        && results
+            .experiments
+            .iter()
+            .any(|own| own.variation != "idle")
         && !results.experiments.iter().any(|trial| trial.noticed);
     match find_untried(results) {
         _ if results.error.is_some() => None,

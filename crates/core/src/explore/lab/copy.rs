@@ -360,7 +360,8 @@ impl<'a> Lab<'a> {
             // Its advice is for a step that the user has written.
             EventKind::Warned { .. } if trace.last_phase() == Phase::Ports => {}
             EventKind::Warned { message, .. } if [FIRST_SETUP, FIRST_CHECK].contains(&name) => {
-                if self.warnings.borrow_mut().insert(message.clone()) {
+                let is_new = self.warnings.borrow_mut().insert(message.clone());
+                if is_new {
                     self.journal.note(message);
                 }
             }

@@ -1,8 +1,8 @@
 //! The results of an exploration: the content of `--format json`, of the reports and of `--resume`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::Path;
+use std::{fmt, io};
 
 use banquet_system::Secrets;
 use banquet_system::files::if_exists;
@@ -360,7 +360,7 @@ impl Exploration {
 }
 
 /// A failure that the user's settings or commands have caused.
-pub(crate) fn refuse(message: impl ToString) -> Failure {
+pub(crate) fn refuse(message: impl fmt::Display) -> Failure {
     Failure::new(Cause::Config, message.to_string())
 }
 

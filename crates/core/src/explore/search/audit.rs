@@ -102,10 +102,8 @@ impl Search<'_> {
     /// that has gone on must also have been left alone for the limit of the rule.
     fn find_due_time(&self, life: &Life, loss: &Loss) -> Instant {
         let settings = &self.stack.settings;
-        let (limit, patience) = (
-            settings.limit(loss.rule),
-            settings.time_for_damage(loss.rule),
-        );
+        let limit = settings.limit(loss.rule);
+        let patience = settings.time_for_damage(loss.rule);
         let Some(last) = life.history.last().filter(|_| loss.rule.word != ONCE.word) else {
             return loss.since + patience;
         };
@@ -123,18 +121,15 @@ impl Search<'_> {
         let may_rest = is_last || self.copies.iter().any(can_go_on);
         let find_end = |copy: &CopyState| {
             let losses = list_losses(&copy.life);
-            let Some(loss) = losses
-                .iter()
-                .min_by_key(|own| self.find_due_time(&copy.life, own))
-            else {
-                let due = copy
-                    .find_last_read()
-                    .filter(|_| is_last && !self.has_enough());
-                return due.filter(|due| *due < self.deadline + GRACE);
+            let find_due = |loss: &&Loss| self.find_due_time(&copy.life, loss);
+            let Some(loss) = losses.iter().min_by_key(find_due) else {
+                let due = copy.find_last_read()?;
+                let has_time = due < self.deadline + GRACE && !self.has_enough();
+                return (is_last && has_time).then_some(due);
             };
             let free_time = settings.time_for_damage(loss.rule) - settings.limit(loss.rule);
             let is_resting = may_rest || now >= loss.since + free_time;
-            is_resting.then(|| self.find_due_time(&copy.life, loss))
+            is_resting.then(|| find_due(&loss))
         };
         let copies = self.copies.iter().enumerate();
         let mut idle = copies.filter(|(_, copy)| copy.is_idle() && !self.is_ending());
@@ -144,6 +139,9 @@ impl Search<'_> {
         let mut longest = LATE_DAMAGE;
         if copy.has_losses() {
             longest = (now - last.seen.ended).clamp(SHORTEST_REST, LONGEST_REST);
+        } else {
+            let note = "Waiting to read the writes once more, because a loss can show late.";
+            self.register.note(note);
         }
         let rest = Duration::from_secs((end - now).as_secs() + 1).min(longest);
         let name = format!("writes after {}", last.experiment.name());
@@ -201,13 +199,8 @@ impl Search<'_> {
             // Work may be missing only because the cluster is down, but a double is there.
             let is_double = |damage: &Damage| damage.kind == ProblemKind::Doubled;
             life.writes.damage.retain(|damage| !is_double(damage));
-            life.writes.damage.extend(
-                seen.writes
-                    .damage
-                    .iter()
-                    .filter(|own| is_double(own))
-                    .cloned(),
-            );
+            let doubles = seen.writes.damage.iter().filter(|own| is_double(own));
+            life.writes.damage.extend(doubles.cloned());
             life.writes.read_at = Some(read_at);
             return life.forget(&[]);
         }
@@ -240,12 +233,7 @@ impl Search<'_> {
     /// A broken copy cannot be watched any longer, so new machines must decide about its missing writes.
     pub(super) fn abandon_writes(&mut self, number: usize) {
         let copy = &self.copies[number];
-        let Some(read_at) = copy
-            .life
-            .writes
-            .read_at
-            .filter(|_| copy.condition == Condition::Broken)
-        else {
+        let (Condition::Broken, Some(read_at)) = (copy.condition, copy.life.writes.read_at) else {
             return;
         };
         let history = copy.life.history.clone();
@@ -290,7 +278,7 @@ impl Search<'_> {
         let problem = Problem::from_pieces(loss.damage[0].kind, pieces);
         let event = describe_event(&experiment, sweep.as_ref());
         let mut breach = Breach::damage(format!("After {event}, {}.", problem.summary));
-        if origin.is_some() {
+        if origin.is_some() && loss.rule.word != ONCE.word {
             let waited = time(Duration::from_secs((now - loss.since).as_secs()));
             let writes = count_of(problem.count, "write");
             breach.message = format!("After {event}, `read` lacks {writes} for {waited}.");

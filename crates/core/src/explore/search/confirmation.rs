@@ -204,12 +204,9 @@ impl Search<'_> {
         let inquiry = &mut self.inquiries[index];
         inquiry.candidates.clear();
         let stage = inquiry.suspicion.experiment.stage.clone();
-        let Some((stage, failure)) = stage
-            .filter(|_| inquiry.best.is_none())
-            .zip(trace.failure())
-        else {
-            self.register
-                .count_run(&inquiry.suspicion.finding.reproducer, false);
+        let (Some(stage), Some(failure), None) = (stage, trace.failure(), &inquiry.best) else {
+            let reproducer = &inquiry.suspicion.finding.reproducer;
+            self.register.count_run(reproducer, false);
             return;
         };
         let (name, message) = (stage.name(), &failure.message);
@@ -240,7 +237,7 @@ impl Search<'_> {
         match (test.role, symptoms.pop()) {
             (Role::Repeat, _) => self.count_repetition(index, has_failed),
             (_, Some(symptom)) if has_failed => {
-                self.take_failure((index, position), test.rounds, &symptom, &seen)
+                self.take_failure((index, position), test.rounds, &symptom, &seen);
             }
             // The search waits for less, and cannot tell damage from a long delay.
             (Role::Suspect, Some(symptom)) if !is_as_bad(&symptom) && inquiry.best.is_none() => {
@@ -248,10 +245,10 @@ impl Search<'_> {
                 inquiry.is_exhausted = true;
                 inquiry.candidates.clear();
             }
-            (Role::Suspect, _) => drop(
-                self.register
-                    .count_run(&inquiry.suspicion.finding.reproducer, false),
-            ),
+            (Role::Suspect, _) => {
+                let reproducer = &inquiry.suspicion.finding.reproducer;
+                self.register.count_run(reproducer, false);
+            }
             _ => {}
         }
     }

@@ -34,7 +34,7 @@ impl Search<'_> {
         self.update_copy(number, &task, &end);
         match (task, end) {
             (Task::Confirm, end) => self.finish_test(number, end),
-            (Task::Try(own), JobEnd::Ran(seen)) => self.finish_trial(number, *own, seen.into())?,
+            (Task::Try(own), JobEnd::Ran(seen)) => self.finish_trial(number, *own, &seen.into())?,
             (Task::Try(own), JobEnd::Refused(failure)) => self.add_unsupported(&own, failure)?,
             (Task::Try(own), JobEnd::NotSetUp(error)) => self.finish_setup(number, &own, error)?,
             (Task::Audit, JobEnd::Ran(seen)) => self.finish_audit(number, &seen)?,
@@ -78,7 +78,7 @@ impl Search<'_> {
         let Some(word) = words.find(|word| !all.iter().any(|own| is_called(own, word))) else {
             return Ok(());
         };
-        let hint = "Names have the services of the map, as in `kill db` or `cut web > db, long`. Some faults need `--write`, a link or replicas.";
+        let hint = "Write a name as a run prints it, such as `kill SERVICE` or `cut CLIENT > SERVER, long`, and repeat the option for several. `--only` leaves experiments out, and some need `--write`, a link or replicas.";
         Err(refuse(format!("this cluster has no experiment `{word}`")).hint(hint))
     }
 
@@ -176,7 +176,7 @@ impl Search<'_> {
         &mut self,
         number: usize,
         experiment: Experiment,
-        seen: Rc<Observation>,
+        seen: &Rc<Observation>,
     ) -> Result<(), Failure> {
         let trace = &seen.trace;
         self.copies[number].life.has_memory_volumes |= experiment.scenario.fills_volumes;
@@ -186,7 +186,7 @@ impl Search<'_> {
         if trace.has_work_problem(ProblemKind::NotReached) {
             self.add_unreached(&experiment, trace);
             self.copies[number].condition = Condition::Used;
-            self.take_writes(number, &seen);
+            self.take_writes(number, seen);
             return Ok(());
         }
         let experiment = self.learn_from_stage(experiment, trace)?;
@@ -210,20 +210,16 @@ impl Search<'_> {
         if let Some(sweep) = trace.sweep() {
             results.add_sweep(&name, sweep);
         }
-        results.experiments.push(summarize(&experiment, &seen));
+        results.experiments.push(summarize(&experiment, seen));
         // The user sees the result before the suspicions that it raises.
         let position = self.register.notices.len();
-        self.judge(
-            &experiment,
-            &seen,
-            &self.copies[number].life.history.clone(),
-        );
+        self.judge(&experiment, seen, &self.copies[number].life.history.clone());
         let past = Past {
             experiment,
             seen: seen.clone(),
         };
         self.copies[number].life.history.push(past);
-        self.take_writes(number, &seen);
+        self.take_writes(number, seen);
         let trials = &self.results().experiments;
         let done = trials.len();
         let total = done + self.list_open().len() + self.list_running().count();

@@ -142,9 +142,9 @@ fn list_forms_of_stage(experiment: &Experiment) -> Vec<Experiment> {
             forms[0].traffic = Traffic::Absent;
         }
     }
-    forms
-        .iter_mut()
-        .for_each(|own| own.lead = stage.lead.clone());
+    for form in &mut forms {
+        form.lead.clone_from(&stage.lead);
+    }
     forms.into_iter().map(Experiment::from_stage).collect()
 }
 

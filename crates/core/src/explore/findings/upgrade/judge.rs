@@ -122,7 +122,7 @@ pub(crate) fn measure_stage(stage: &Stage, trace: &Trace, trial: &mut Trial) -> 
     for observed in trace.list_observed().filter(|_| stage.is_by_command()) {
         match observed {
             Observed::FaultDoubtful { message, help } => {
-                trial.omissions.push(format!("Warning: {message}. {help}"))
+                trial.omissions.push(format!("Warning: {message}. {help}"));
             }
             Observed::FaultIneffective { message, .. } if has_passed => {
                 trial.undecided.get_or_insert(message.clone());
