@@ -115,7 +115,7 @@ fn entrance_is_not_named_without_a_check() {
     let service = json!({"name": "db", "members": ["db"], "entrances": ["db"]});
     for lacks_check in [true, false] {
         let map = json!({"services": [service], "edges": [], "lacks_check": lacks_check});
-        let text = describe_update(&Update::Mapped(&from_value(map).unwrap()), "kitchen");
+        let text = describe_update(&Update::Mapped(from_value(map).unwrap()), "kitchen");
         assert_eq!(text.contains("db: used by the check"), !lacks_check);
     }
 }
