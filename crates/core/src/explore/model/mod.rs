@@ -34,7 +34,7 @@ pub use results::{
     Upgrade,
 };
 pub(super) use script::{
-    Block, FILL_VOLUMES, Line, Phase, Script, needs_memory_volumes, with_keys,
+    Block, FILL_VOLUMES, Line, Phase, Script, needs_memory_volumes, with_keys, write_one_or_list,
 };
 pub(super) use settings::{Acceptance, RuleChange};
 pub use settings::{Concurrency, Settings};
@@ -43,7 +43,7 @@ pub(super) use stage::{
     FORWARD, HOLD_TIME, IDLE_SUFFIX, INTERRUPTED_MIGRATION, MIXED, PLAIN_UPGRADE, REDEPLOY,
     ROLLBACK, SLOW_MIGRATION, Side, Stage, Traffic, UPGRADE, UPGRADE_FAULTS, WAITING_JOBS,
 };
-pub(super) use steps::{Steps, during, lenient, seconds, sleep, wait_for_ports, write_one_or_list};
+pub(super) use steps::{Steps, during, lenient, seconds, sleep, wait_for_ports};
 pub(super) use survey::Survey;
 pub(super) use target::{Cast, Extent, Target};
 pub(super) use topology::Topology;

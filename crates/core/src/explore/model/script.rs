@@ -1,6 +1,6 @@
 //! The steps of an experiment, each with its purpose.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub(crate) const FILL_VOLUMES: &str = "fill-volumes";
 
@@ -79,6 +79,14 @@ pub(crate) fn with_keys(mut base: Value, mut more: Value) -> Value {
         own.append(more);
     }
     base
+}
+
+/// The value of a key that takes one text or a list of them.
+pub(crate) fn write_one_or_list(words: &[String]) -> Value {
+    match words {
+        [only] => json!(only),
+        _ => json!(words),
+    }
 }
 
 pub(crate) fn needs_memory_volumes(lines: &[Line]) -> bool {

@@ -10,8 +10,8 @@ use banquet_system::os::ports::is_privileged;
 use serde_json::{Value, json};
 
 use super::results::Finding;
+use super::script::write_one_or_list;
 use super::settings::Settings;
-use super::steps::write_one_or_list;
 use crate::config::{self, Problem, Problems};
 use crate::matrix::{Cluster, Instance, Step, stem};
 

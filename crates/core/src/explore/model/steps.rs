@@ -44,14 +44,6 @@ pub(crate) fn lenient(limit: Duration) -> Value {
     json!({"count": 1, "limit": seconds(limit), "allow_errors": true, "allow_hangs": true})
 }
 
-/// The value of a key that takes one text or a list of them.
-pub(crate) fn write_one_or_list(words: &[String]) -> Value {
-    match words {
-        [only] => json!(only),
-        _ => json!(words),
-    }
-}
-
 /// Writes the steps that depend on the cluster. Each is null if the cluster has no use for it.
 #[derive(Clone, Copy)]
 pub(crate) struct Steps<'a> {

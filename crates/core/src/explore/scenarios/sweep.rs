@@ -17,7 +17,7 @@ pub(crate) static SWEEP_CUT: Scenario = Scenario {
     cost: Duration::from_secs(8),
     hazards: &[Hazard::Own("lost message")],
     // It is quick and exact, and shows most bugs that damage work. So it comes even before the restarts.
-    worth: 80.0,
+    worth: 250.0,
     milder: |_| Vec::new(),
     ..SWEEP
 };
