@@ -107,7 +107,8 @@ impl Search<'_> {
         let Some(last) = life.history.last().filter(|_| loss.rule.word != ONCE.word) else {
             return loss.since + patience;
         };
-        let has_gone_on = last.seen.began > loss.since;
+        // Each point of a sweep is a fault of its own.
+        let has_gone_on = last.seen.began > loss.since || last.experiment.scenario.is_sweep();
         let calm = if has_gone_on { limit } else { patience };
         let repair = life.writes.repaired_at.unwrap_or(loss.since);
         (loss.since.max(repair) + patience).max(last.seen.calm_since() + calm)
@@ -136,15 +137,16 @@ impl Search<'_> {
         let (number, end) = idle.find_map(|(number, copy)| Some((number, find_end(copy)?)))?;
         let copy = &self.copies[number];
         let last = copy.life.history.last()?;
+        let name = format!("writes after {}", last.experiment.name());
         let mut longest = LATE_DAMAGE;
         if copy.has_losses() {
             longest = (now - last.seen.ended).clamp(SHORTEST_REST, LONGEST_REST);
         } else {
-            let note = "Waiting to read the writes once more, because a loss can show late.";
+            let note =
+                format!("Waiting to read the {name} once more, because a loss can show late.");
             self.register.note(note);
         }
         let rest = Duration::from_secs((end - now).as_secs() + 1).min(longest);
-        let name = format!("writes after {}", last.experiment.name());
         self.assign(number, Task::Audit, &name, self.writer.audit(rest))
     }
 
