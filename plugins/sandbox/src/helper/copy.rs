@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{io, thread};
 
 use banquet_network::monitor::open_sockets;
 use banquet_system::files::if_exists;
@@ -15,6 +17,8 @@ use super::sys::{self, Member};
 use crate::archive;
 use crate::store::LAYERS;
 use crate::wire::{self, Answer, Target};
+
+const CREATION_TIME: Duration = Duration::from_secs(1);
 
 /// Unpacks the archive that follows on the socket.
 pub fn unpack(socket: &OwnedFd, target: Target, into: &Path) -> Result<()> {
@@ -42,8 +46,13 @@ pub fn pack(socket: &OwnedFd, target: Target, paths: &[PathBuf]) -> Result<()> {
 /// Removes the layer of an instance that is gone.
 pub fn forget(socket: &OwnedFd, keeper: Target, layer: &str) -> Result<()> {
     sys::join_target(keeper, ThreadNameSpaceType::MOUNT)?;
-    let removed = if_exists(fs::remove_dir_all(Path::new(LAYERS).join(layer)));
-    removed.doing("remove the instance's layer")?;
+    let path = Path::new(LAYERS).join(layer);
+    // The helper of a kitchen that was killed may still be making it.
+    let is_growing = |error: io::Error| error.kind() == io::ErrorKind::DirectoryNotEmpty;
+    if fs::remove_dir_all(&path).is_err_and(is_growing) {
+        thread::sleep(CREATION_TIME);
+    }
+    if_exists(fs::remove_dir_all(&path)).doing("remove the instance's layer")?;
     answer(socket, &Answer::Done)
 }
 
