@@ -56,6 +56,16 @@ fn leader_of_replicas_that_talk_to_each_other_is_tried_first() {
 }
 
 #[test]
+fn replicas_without_a_known_leader_are_restarted_in_a_row() {
+    let results = project("only: app, budget: 2m", &[]).explore(|_| {});
+    assert!(
+        names(&results)
+            .windows(2)
+            .any(|pair| pair == ["stop app1", "stop app2"])
+    );
+}
+
+#[test]
 fn only_the_named_experiments_run() {
     let results = project("experiments: ['pause db, idle', cut]", &[]).explore(|_| {});
     let names = names(&results);

@@ -7,8 +7,9 @@ use tokio::time::Instant;
 use super::copy::{Condition, CopyState, Task};
 use super::stages::is_plain_upgrade;
 use super::state::{GRACE, Search};
-use crate::explore::model::{Experiment, Job, Line, Machines, needs_memory_volumes};
+use crate::explore::model::{Experiment, Extent, Form, Job, Line, Machines, needs_memory_volumes};
 use crate::explore::rules::RETURNS;
+use crate::explore::scenarios::RESTART;
 use crate::verdict::text::count_of;
 
 /// A copy that has only waited for this time leaves its place to another.
@@ -142,10 +143,24 @@ impl Search<'_> {
         if self.has_enough() || now >= self.deadline {
             return None;
         }
-        let open = self.list_open().into_iter();
-        let mut ready = open.filter(|next| self.may_begin(next));
-        let (number, mut next) =
-            ready.find_map(|next| Some((self.find_copy(&next, now)?, next)))?;
+        let mut open = self.list_open();
+        open.retain(|next| !self.list_running().any(|own| is_next_replica(own, next)));
+        let sequel = self.copies.iter().enumerate().find_map(|(number, copy)| {
+            let last = copy
+                .life
+                .history
+                .last()
+                .filter(|_| copy.is_idle() && copy.works())?;
+            Some((
+                number,
+                open.iter()
+                    .find(|next| is_next_replica(&last.experiment, next))?,
+            ))
+        });
+        let mut ready = open.iter().filter(|next| self.may_begin(next));
+        let (number, next) =
+            sequel.or_else(|| ready.find_map(|next| Some((self.find_copy(next, now)?, next))))?;
+        let mut next = next.clone();
         // It need not wait for a rule that could only show a known result again.
         let lost = next.lost_services();
         let settled = self.settled.iter().filter(|(_, own)| lost.contains(own));
@@ -209,4 +224,16 @@ impl Search<'_> {
         })?;
         self.assign(number, Task::Remove, "", Vec::new())
     }
+}
+
+/// If the traffic shows no leader, each replica may be it, and on each copy another one. So one copy restarts them all.
+fn is_next_replica(last: &Experiment, next: &Experiment) -> bool {
+    let is_restart = |own: &Experiment| {
+        let target = &own.cast.target;
+        target.extent == Extent::Replica
+            && !target.has_roles
+            && own.form == Form::Plain
+            && own.fault() == RESTART.fault
+    };
+    is_restart(last) && is_restart(next) && last.kind() == next.kind()
 }
