@@ -1,6 +1,6 @@
 //! The number of copies that an exploration has without `--concurrency`.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::fixture;
 use crate::support::{Project, needs, processes};
@@ -46,4 +46,20 @@ fn commands_that_cannot_run_twice_at_once_get_one_copy() {
     let (copies, progress) = explore(&project, "--check './locked {{peers.web.ports.8080}}'");
     assert_eq!(copies, 1);
     assert!(progress.contains("do not work side by side"), "{progress}");
+}
+
+#[needs("time", "sandbox")]
+#[test]
+fn member_that_calls_an_outside_server_gets_one_copy() {
+    // No machine has this address of the cluster's own network.
+    let call = r#"IO::Socket::INET->new(PeerAddr => "$1.250:443", Timeout => 0.1) if shift =~ /(.*)\./"#;
+    let check = format!("perl -MIO::Socket -e '{call}' {{{{peers.store.address}}}}; true");
+    let settings = json!({"explore": {"check": check, "from": "web"}});
+    let project = fixture().file("kitchen.local.yml", &settings.to_string());
+    let (copies, progress) = explore(&project, "");
+    assert_eq!(copies, 1);
+    assert!(
+        progress.contains("web uses a server outside of the cluster on port 443"),
+        "{progress}"
+    );
 }

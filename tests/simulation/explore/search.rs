@@ -88,6 +88,8 @@ fn only_the_named_experiments_run() {
         error.unwrap().message,
         "this cluster has no experiment `kill cache`"
     );
+    let results = project("experiments: pause bd", &[]).explore(|_| {});
+    assert_eq!(results.error.unwrap().hints, ["Did you mean `pause db`?"]);
 }
 
 #[test]

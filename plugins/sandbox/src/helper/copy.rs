@@ -47,12 +47,15 @@ pub fn pack(socket: &OwnedFd, target: Target, paths: &[PathBuf]) -> Result<()> {
 pub fn forget(socket: &OwnedFd, keeper: Target, layer: &str) -> Result<()> {
     sys::join_target(keeper, ThreadNameSpaceType::MOUNT)?;
     let path = Path::new(LAYERS).join(layer);
-    // The helper of a kitchen that was killed may still be making it.
-    let is_growing = |error: io::Error| error.kind() == io::ErrorKind::DirectoryNotEmpty;
-    if fs::remove_dir_all(&path).is_err_and(is_growing) {
-        thread::sleep(CREATION_TIME);
-    }
-    if_exists(fs::remove_dir_all(&path)).doing("remove the instance's layer")?;
+    let removal = match fs::remove_dir_all(&path) {
+        // The helper of a kitchen that was killed may still be making it.
+        Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => {
+            thread::sleep(CREATION_TIME);
+            fs::remove_dir_all(&path)
+        }
+        removal => removal,
+    };
+    if_exists(removal).doing("remove the instance's layer")?;
     answer(socket, &Answer::Done)
 }
 

@@ -151,11 +151,9 @@ impl Search<'_> {
                 .history
                 .last()
                 .filter(|_| copy.is_idle() && copy.works())?;
-            Some((
-                number,
-                open.iter()
-                    .find(|next| is_next_replica(&last.experiment, next))?,
-            ))
+            let mut timely = open.iter().filter(|next| self.ends_in_time(next, now));
+            let next = timely.find(|next| is_next_replica(&last.experiment, next))?;
+            Some((number, next))
         });
         let mut ready = open.iter().filter(|next| self.may_begin(next));
         let (number, next) =
@@ -189,13 +187,13 @@ impl Search<'_> {
             None if may_wait => return None,
             None => (self.find_free()?, now + self.expected_setup()),
         };
+        self.ends_in_time(next, start).then_some(number)
+    }
+
+    fn ends_in_time(&self, next: &Experiment, start: Instant) -> bool {
         let end = start + next.length();
-        let grace = if scenario.is_sweep() {
-            Duration::ZERO
-        } else {
-            GRACE
-        };
-        (end < self.deadline && end + scenario.cost < self.deadline + grace).then_some(number)
+        let grace = GRACE * u32::from(!next.scenario.is_sweep());
+        end < self.deadline && end + next.scenario.cost < self.deadline + grace
     }
 
     /// The other stages of an upgrade will need machines as soon as its plain form has ended.

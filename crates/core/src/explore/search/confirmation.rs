@@ -8,6 +8,7 @@ use super::choice::Assignment;
 use super::copy::Task;
 use super::inquiry::{Candidate, Inquiry, Role, Suspicion};
 use super::state::{GRACE, Search};
+use super::suspicions::EXPLAINED;
 use super::variants::{list_harsher, repeat, with_real_length};
 use crate::explore::findings::caveats::list_caveats;
 use crate::explore::findings::judge::{find_doubt, find_symptoms};
@@ -45,7 +46,7 @@ impl Search<'_> {
                 None => !finding.is_open && self.register.merge_into_confirmed(finding),
             };
             if is_explained {
-                self.drop_inquiry(index);
+                self.drop_inquiry(index, EXPLAINED);
             } else if inquiry.candidates.is_empty() && inquiry.origin.is_none() {
                 self.conclude_inquiry(index);
             }
@@ -215,9 +216,7 @@ impl Search<'_> {
         results.experiments.retain(|trial| trial.name != name);
         let gaps = &mut results.not_covered;
         gaps.unsupported.insert(stage.name_held_stops(), reason);
-        self.register
-            .note(format!("{name} runs again without its delays."));
-        self.drop_inquiry(index);
+        self.drop_inquiry(index, "It runs again without its delays.");
     }
 
     fn judge_test(
@@ -296,7 +295,7 @@ impl Search<'_> {
         let earlier = inquiry.filed.replace(finding.reproducer.clone());
         self.register.withdraw(&inquiry.suspicion.finding);
         if !self.register.file(finding, lines, earlier.as_ref()) {
-            return self.drop_inquiry(index);
+            return self.drop_inquiry(index, EXPLAINED);
         }
         inquiry.candidates.truncate(position);
         inquiry.offer(&self.writer, Role::Simpler, simpler);

@@ -50,6 +50,8 @@ pub(super) struct Inquiry {
     pub candidates: Vec<Candidate>,
     /// The steps of all candidates so far.
     offered: HashSet<String>,
+    /// Whether the user has seen it as a suspicion.
+    pub is_shown: bool,
     pub has_begun: bool,
     /// The reproducer of its entry in `findings`.
     pub filed: Option<String>,
@@ -70,6 +72,7 @@ impl Inquiry {
                 || suspicion.finding.severity() == Severity::Delay,
             candidates: Vec::new(),
             offered: HashSet::new(),
+            is_shown: false,
             has_begun: false,
             filed: None,
             best: None,

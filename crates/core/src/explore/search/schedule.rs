@@ -104,6 +104,13 @@ impl Search<'_> {
     }
 
     pub(super) fn list_faults(&self) -> Vec<Experiment> {
+        let mut list = self.list_possible_faults();
+        list.retain(|fault| self.is_selected(fault));
+        list
+    }
+
+    /// Also those that `--experiment` leaves out.
+    pub(super) fn list_possible_faults(&self) -> Vec<Experiment> {
         let mut list = Vec::new();
         if self.stack.is_upgrade() {
             return list;
@@ -128,9 +135,7 @@ impl Search<'_> {
         }
         // A group with one service, or a pair of two clients, can give an experiment again.
         let mut names = HashSet::new();
-        list.retain(|fault| {
-            is_wanted(self.stack, fault) && self.is_selected(fault) && names.insert(fault.name())
-        });
+        list.retain(|fault| is_wanted(self.stack, fault) && names.insert(fault.name()));
         list
     }
 

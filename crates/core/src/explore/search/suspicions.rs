@@ -13,6 +13,8 @@ use crate::explore::findings::judge::needs_control;
 use crate::explore::model::{Experiment, Finding, Observation, Phase, Progress, Severity, Update};
 use crate::explore::rules::{Breach, FAILS_OVER, Purpose, RECOVERS, RETURNS, Rule, Symptom};
 
+pub(super) const EXPLAINED: &str = "Another finding explains it.";
+
 impl Search<'_> {
     /// Takes the progress of a running job.
     pub fn observe(&mut self, number: usize, progress: Progress, now: Instant) {
@@ -91,7 +93,12 @@ impl Search<'_> {
             let was_right = suspicion.finding.severity() == new.finding.severity()
                 && suspicion.needs_control == new.needs_control;
             if filed.is_none() && (is_known || !was_right) {
-                self.drop_inquiry(index);
+                let reason = match (fails, is_known) {
+                    (false, _) => "These settings allow it.",
+                    (_, true) => EXPLAINED,
+                    _ => "It has ended otherwise than expected.",
+                };
+                self.drop_inquiry(index, reason);
             }
         }
         if !is_known {
@@ -110,11 +117,12 @@ impl Search<'_> {
             Some(index) if self.inquiries[index].best.is_some() => return,
             Some(index) => self.inquiries.remove(index),
             None => {
-                if !is_fact && !self.stack.accepts(&finding) && !self.is_expected(&finding) {
-                    self.register
-                        .show(Update::Suspected(finding.clone().into()));
-                }
                 let mut inquiry = Inquiry::new(suspicion.clone());
+                if !is_fact && !self.stack.accepts(&finding) && !self.is_expected(&finding) {
+                    let update = Update::Suspected(finding.clone().into());
+                    self.register.show(update);
+                    inquiry.is_shown = true;
+                }
                 inquiry.offer(&self.writer, Role::Suspect, vec![rounds.clone()]);
                 inquiry
             }
@@ -158,19 +166,21 @@ impl Search<'_> {
         inquiries.position(|inquiry| inquiry.is_about(experiment, rule))
     }
 
-    pub(super) fn drop_inquiry(&mut self, index: usize) {
+    pub(super) fn drop_inquiry(&mut self, index: usize, reason: &str) {
         let inquiry = self.inquiries.remove(index);
         self.register.withdraw(&inquiry.suspicion.finding);
+        if inquiry.is_shown {
+            let name = inquiry.suspicion.experiment.name();
+            let note = format!("No longer suspected: {name}. {reason}");
+            self.register.note(note);
+        }
     }
 
     /// The failure has ended in time.
     pub(super) fn clear_suspicion(&mut self, experiment: &Experiment, rule: &Rule) {
         let index = self.find_inquiry(experiment, rule);
         if let Some(index) = index.filter(|index| self.inquiries[*index].filed.is_none()) {
-            self.drop_inquiry(index);
-            let name = experiment.name();
-            let note = format!("No longer suspected: {name}. It has ended by itself.");
-            self.register.note(note);
+            self.drop_inquiry(index, "It has ended by itself.");
         }
     }
 

@@ -7,6 +7,7 @@ use super::copy::{Condition, Life, Past, Task};
 use super::schedule::is_called;
 use super::stages::is_plain_upgrade;
 use super::state::Search;
+use crate::config::nearest;
 use crate::event::{Cause, Failure};
 use crate::explore::findings::contract::describe_page;
 use crate::explore::findings::judge::{find_doubt, find_symptoms, summarize};
@@ -65,7 +66,7 @@ impl Search<'_> {
 
     /// Fails if a word of `--experiment` fits nothing on this map.
     pub fn check_selection(&self) -> Result<(), Failure> {
-        let all = [self.list_faults(), self.list_stages()].concat();
+        let all = [self.list_possible_faults(), self.list_stages()].concat();
         // The first stage of an upgrade shows which others it has, and these whether it has idle ones.
         let upgrade = self.results().upgrade.as_ref();
         let is_known = upgrade.is_none_or(|own| !own.changes.is_empty() && self.part.1 == 1);
@@ -79,6 +80,9 @@ impl Search<'_> {
             return Ok(());
         };
         let hint = "Write a name as a run prints it, such as `kill SERVICE` or `cut CLIENT > SERVER, long`, and repeat the option for several. `--only` leaves experiments out, and some need `--write`, a link or replicas.";
+        let names = Vec::from_iter(all.iter().map(Experiment::name));
+        let near = nearest(word, names.iter().map(String::as_str));
+        let hint = near.map_or(hint.into(), |near| format!("Did you mean `{near}`?"));
         Err(refuse(format!("this cluster has no experiment `{word}`")).hint(hint))
     }
 
