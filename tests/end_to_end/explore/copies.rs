@@ -52,7 +52,8 @@ fn commands_that_cannot_run_twice_at_once_get_one_copy() {
 #[test]
 fn member_that_calls_an_outside_server_gets_one_copy() {
     // No machine has this address of the cluster's own network.
-    let call = r#"IO::Socket::INET->new(PeerAddr => "$1.250:443", Timeout => 0.1) if shift =~ /(.*)\./"#;
+    let call =
+        r#"IO::Socket::INET->new(PeerAddr => "$1.250:443", Timeout => 0.1) if shift =~ /(.*)\./"#;
     let check = format!("perl -MIO::Socket -e '{call}' {{{{peers.store.address}}}}; true");
     let settings = json!({"explore": {"check": check, "from": "web"}});
     let project = fixture().file("kitchen.local.yml", &settings.to_string());
