@@ -35,7 +35,7 @@ impl Search<'_> {
                 .for_each(|copy| copy.life.writes.damage.clear());
         }
         let is_awake = |copy: &&CopyState| match copy.task {
-            None | Some(Task::Audit | Task::Renew | Task::Remove) => false,
+            None | Some(Task::Audit | Task::Remove) => false,
             Some(_) => copy.progress.waited(now) < SLEEP_AFTER,
         };
         let has_room = self.copies.iter().filter(is_awake).count() < room;
@@ -47,10 +47,10 @@ impl Search<'_> {
         if job.is_none() && has_room && self.copies.iter().any(CopyState::is_idle) {
             job = (self.choose_experiment(now))
                 .or_else(|| self.choose_test(true, true))
-                .or_else(|| self.choose_audit(now, true));
+                .or_else(|| self.choose_audit(now, true))
+                .or_else(|| self.choose_spare());
         }
-        job.or_else(|| self.choose_spare(now, room))
-            .or_else(|| self.choose_removal())
+        job.or_else(|| self.choose_removal())
     }
 
     /// Whether the job of a copy should be cancelled.
@@ -65,10 +65,6 @@ impl Search<'_> {
         match &copy.task {
             Some(Task::Confirm) => self.find_candidate(number).is_none(),
             Some(Task::FillPage { .. } | Task::Remove) | None => false,
-            Some(Task::Renew) => {
-                let mut tasks = self.copies.iter().filter_map(|copy| copy.task.as_ref());
-                tasks.all(|task| matches!(task, Task::Renew | Task::Remove))
-            }
             Some(_) if self.is_ending() => origin.is_none_or(|inquiry| inquiry.filed.is_none()),
             Some(Task::Try(_)) if !is_waiting && !self.results().experiments.is_empty() => {
                 now >= self.deadline + GRACE
@@ -200,19 +196,13 @@ impl Search<'_> {
         end < self.deadline && end + next.scenario.cost < self.deadline + grace
     }
 
-    /// New machines wait for the next confirmation, and for the stages that follow a plain upgrade.
-    fn choose_spare(&mut self, now: Instant, room: usize) -> Option<Assignment> {
-        let is_needed = self.list_running().next().is_some() && !self.has_enough();
-        let wanted = match self.list_running().any(is_plain_upgrade) {
-            _ if !is_needed || room == 1 || now >= self.deadline => 0,
-            true => MAX_SPARE_COPIES,
-            false => 1,
-        };
+    /// The other stages of an upgrade will need machines as soon as its plain form has ended.
+    fn choose_spare(&mut self) -> Option<Assignment> {
         let spares = self.copies.iter().filter(|copy| match copy.task {
             None => copy.condition == Condition::New,
             _ => matches!(copy.task, Some(Task::Renew)),
         });
-        if spares.count() >= wanted {
+        if !self.list_running().any(is_plain_upgrade) || spares.count() >= MAX_SPARE_COPIES {
             return None;
         }
         let mut copies = self.copies.iter();

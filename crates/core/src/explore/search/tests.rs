@@ -132,20 +132,3 @@ fn suspect_is_confirmed_beside_the_copy_that_still_waits() {
     assert_eq!(test.name, format!("confirm {}", suspect.name));
     assert!(first != second && search.results().findings.is_empty());
 }
-
-#[test]
-fn confirmation_begins_on_machines_that_have_waited_for_it() {
-    let stack = open("check: ./smoke");
-    let now = Instant::now();
-    let mut search = begin(&stack, 3, now);
-    search.copies[2].condition = Condition::Absent;
-    let jobs = Vec::from_iter(std::iter::from_fn(|| search.choose_job(now, 2)));
-    assert!(matches!(&jobs[2..], [(2, spare)] if spare.lines.is_empty()));
-    search.finish(2, JobEnd::Done).unwrap();
-    let mut progress = Progress::new(now);
-    progress.phase = Phase::Recovery;
-    search.observe(0, progress, now + 12 * SECOND);
-    let (copy, test) = search.choose_job(now + 12 * SECOND, 2).unwrap();
-    assert!(test.name.starts_with("confirm"), "{}", test.name);
-    assert_eq!((copy, test.machines), (2, Machines::Same));
-}
