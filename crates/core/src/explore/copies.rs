@@ -98,7 +98,8 @@ impl Copies {
         if self.conditions.len() > 1 && stack.host_ports().next().is_some() {
             self.make_ports_private(journal, &labs[0], writer).await?;
         }
-        let may_disturb = stack.has_setup_commands() || stack.check.is_some();
+        let may_disturb =
+            stack.has_setup_commands() || settings.prepare.is_some() || stack.check.is_some();
         if self.conditions.len() > 1 && settings.concurrency.is_none() && may_disturb {
             self.conditions[1] = ready;
             if let Some(reason) = self.find_disturbance(labs, writer).await? {

@@ -345,6 +345,11 @@ impl Experiment {
         }
     }
 
+    /// Whether it only replaces machines.
+    pub(crate) fn is_replacement(&self) -> bool {
+        self.scenario.effect == Effect::Replaces
+    }
+
     pub(crate) fn is_long(&self) -> bool {
         matches!(self.form, Form::Long | Form::Longer)
     }

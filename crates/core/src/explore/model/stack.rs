@@ -221,11 +221,11 @@ impl Stack {
         })
     }
 
-    /// Whether the setup has commands that `recreate` does not repeat.
+    /// Whether the steps of the file have commands that `recreate` does not repeat.
     pub(crate) fn has_setup_commands(&self) -> bool {
         let is_command = |step: &Step| matches!(step.form().word, "exec" | "run" | "upgrade");
         let mut setup = self.cluster.steps[..self.inherited].iter();
-        self.settings.prepare.is_some() || setup.any(|node| node.has(&is_command))
+        setup.any(|node| node.has(&is_command))
     }
 
     /// Makes the path of a local script in the project relative.

@@ -144,6 +144,9 @@ impl Search<'_> {
             return None;
         }
         let mut open = self.list_open();
+        // A replacement costs new machines afterwards, so one copy takes them all.
+        let is_replacing = self.list_running().any(Experiment::is_replacement);
+        open.retain(|next| !(is_replacing && next.is_replacement()));
         open.retain(|next| !self.list_running().any(|own| is_next_replica(own, next)));
         let sequel = self.copies.iter().enumerate().find_map(|(number, copy)| {
             let last = copy
@@ -181,8 +184,9 @@ impl Search<'_> {
             .iter()
             .filter(|own| own.find_experiment().is_some());
         let may_wait = scenario.fills_volumes && busy.any(|copy| copy.life.has_memory_volumes);
-        // New machines are better left to a confirmation.
-        let (number, start) = match fitting.min_by_key(|(_, own)| own.condition == Condition::New) {
+        // New machines are better left to a confirmation, and others that work to any experiment.
+        let worth = |own: &CopyState| (own.condition == Condition::New, own.works());
+        let (number, start) = match fitting.min_by_key(|(_, own)| worth(own)) {
             Some((number, _)) => (number, now),
             None if may_wait => return None,
             None => (self.find_free()?, now + self.expected_setup()),

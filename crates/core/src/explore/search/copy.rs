@@ -19,6 +19,8 @@ pub(crate) enum Condition {
     Broken,
     /// It works, but lacks a part of the setup.
     Spent,
+    /// It works, but may lack what `--prepare` has stored. Only further replacements can do without that.
+    Unprepared,
     Absent,
     /// It works, and has had faults or writes.
     Used,
@@ -142,6 +144,7 @@ impl CopyState {
             }
             None => true,
         };
-        self.works() && is_ready
+        let is_enough = self.condition == Condition::Unprepared && experiment.is_replacement();
+        (self.works() || is_enough) && is_ready
     }
 }

@@ -132,3 +132,18 @@ fn suspect_is_confirmed_beside_the_copy_that_still_waits() {
     assert_eq!(test.name, format!("confirm {}", suspect.name));
     assert!(first != second && search.results().findings.is_empty());
 }
+
+#[test]
+fn only_replacements_follow_a_replacement_on_the_same_machines() {
+    let stack = open("prepare: ./seed, check: ./smoke, experiments: [recreate]");
+    let now = Instant::now();
+    let mut search = begin(&stack, 2, now);
+    let (first, _) = search.choose_job(now, 2).unwrap();
+    assert!(search.choose_job(now, 2).is_none());
+    let end = JobEnd::Ran(Observation::empty(now).into());
+    search.finish(first, end).unwrap();
+    let restart = search.list_possible_faults().swap_remove(0);
+    assert!(!search.copies[first].fits(&restart));
+    let (second, job) = search.choose_job(now, 2).unwrap();
+    assert_eq!((second, job.machines), (first, Machines::Same));
+}

@@ -89,16 +89,15 @@ impl Search<'_> {
     fn update_copy(&mut self, number: usize, task: &Task, end: &JobEnd) {
         let copy = &mut self.copies[number];
         let has_passed = matches!(end, JobEnd::Ran(seen) if seen.trace.failure().is_none());
-        let loses_setup = self.stack.has_setup_commands();
+        let has_replaced = matches!(task, Task::Try(own) if own.scenario.replaces_machines);
         copy.condition = match (task, end) {
             (_, JobEnd::Refused(_)) => return,
             (Task::Remove, _) => Condition::Absent,
             (_, JobEnd::Done) => Condition::New,
             _ if !has_passed => Condition::Broken,
             (Task::Audit, _) => copy.condition,
-            (Task::Try(own), _) if own.scenario.replaces_machines && loses_setup => {
-                Condition::Spent
-            }
+            _ if has_replaced && self.stack.has_setup_commands() => Condition::Spent,
+            _ if has_replaced && self.stack.settings.prepare.is_some() => Condition::Unprepared,
             (Task::Try(_), _) => Condition::Used,
             _ => Condition::Broken,
         };
