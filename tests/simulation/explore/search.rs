@@ -89,7 +89,7 @@ fn only_the_named_experiments_run() {
         "this cluster has no experiment `kill cache`"
     );
     let results = project("experiments: pause bd", &[]).explore(|_| {});
-    assert_eq!(results.error.unwrap().hints, ["Did you mean `pause db`?"]);
+    assert_eq!(results.error.unwrap().hints[0], "Did you mean `pause db`?");
 }
 
 #[test]

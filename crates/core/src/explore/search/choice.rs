@@ -220,7 +220,7 @@ impl Search<'_> {
         let is_spare = |copy: &&CopyState| copy.is_free() && copy.works();
         let has_too_many = self.copies.iter().filter(is_spare).count() > MAX_SPARE_COPIES;
         let number = self.copies.iter().rposition(|copy| match copy.condition {
-            Condition::Absent | Condition::New => false,
+            Condition::Absent | Condition::New | Condition::Unprepared => false,
             Condition::Used => has_too_many && copy.is_free() && copy.find_last_read().is_none(),
             _ => copy.is_free() || (copy.is_retired && copy.task.is_none()),
         })?;

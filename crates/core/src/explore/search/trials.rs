@@ -82,8 +82,9 @@ impl Search<'_> {
         let hint = "Write a name as a run prints it, such as `kill SERVICE` or `cut CLIENT > SERVER, long`, and repeat the option for several. `--only` leaves experiments out, and some need `--write`, a link or replicas.";
         let names = Vec::from_iter(all.iter().map(Experiment::name));
         let near = nearest(word, names.iter().map(String::as_str));
-        let hint = near.map_or(hint.into(), |near| format!("Did you mean `{near}`?"));
-        Err(refuse(format!("this cluster has no experiment `{word}`")).hint(hint))
+        let failure = refuse(format!("this cluster has no experiment `{word}`"));
+        let question = near.map(|near| format!("Did you mean `{near}`?"));
+        Err(failure.with_hints(question).hint(hint))
     }
 
     fn update_copy(&mut self, number: usize, task: &Task, end: &JobEnd) {
