@@ -68,6 +68,20 @@ fn slow_recovery_is_a_delay_with_its_time() {
 }
 
 #[test]
+fn suspicion_is_shown_at_once_and_withdrawn_with_a_reason() {
+    for (start, reason) in [
+        ("later 20", "It has ended by itself."),
+        ("later 40", "These settings allow it."),
+    ] {
+        let mut sim = project("experiments: stop db", &[SLOW_START, ("later 40", start)]);
+        assert_eq!(sim.explore(|_| {}).cause(), None);
+        let (_, later) = sim.progress.split_once("Suspicion (recovers)").unwrap();
+        let note = format!("No longer suspected: stop db. {reason}");
+        assert!(later.contains(&note), "{later}");
+    }
+}
+
+#[test]
 fn delay_fails_only_on_request_or_beyond_a_limit_of_the_user() {
     for (settings, fails) in [
         ("fail_on: any", true),

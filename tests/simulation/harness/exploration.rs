@@ -1,5 +1,7 @@
 //! Runs an exploration in paused time.
 
+use std::cell::RefCell;
+
 use banquet_core::config::Problems;
 use banquet_core::event::Failure;
 use banquet_core::explore::{Exploration, Options, Settings, Workspace, explore};
@@ -16,6 +18,7 @@ use super::command::DEADLINE;
 pub async fn run(
     project: SessionOptions,
     change: impl FnOnce(&mut Options),
+    progress: &RefCell<String>,
 ) -> Result<Exploration, Failure> {
     let (session, mut problems) = (Session::open(project.clone()).unwrap(), Problems::default());
     let settings = Settings::read(session.configuration(), &mut problems);
@@ -48,6 +51,7 @@ pub async fn run(
     let show = |update| {
         let text = describe_update(&update, "kitchen");
         println!("{:4} {text}", began.elapsed().as_secs());
+        progress.borrow_mut().push_str(&text);
     };
     let work = cleanup::complete(Box::pin(explore(&workspace, &options, &show)));
     tokio::time::timeout(DEADLINE, work).await.unwrap()

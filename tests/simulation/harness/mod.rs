@@ -39,6 +39,8 @@ pub struct Simulation {
     transcript: String,
     /// The calls that plugins got during the last command.
     calls: Vec<String>,
+    /// The lines that the last exploration has shown while it ran.
+    pub progress: String,
 }
 
 impl Simulation {
@@ -127,10 +129,13 @@ impl Simulation {
     ) -> Result<Exploration, Failure> {
         let (directory, machines) = self.project.as_ref().expect("a project");
         directory.write(JOURNAL, "");
+        let progress = Default::default();
         let results = exploration::run(
             command::session_options(directory.path(), machines, None),
             change,
+            &progress,
         );
+        self.progress = progress.into_inner();
         self.calls = parse_journal(&directory.read(JOURNAL));
         results
     }

@@ -1,7 +1,7 @@
 //! Tells the user if something other than a bug could explain a confirmed finding: the setup, the map, or the load.
 
 use crate::explore::model::{
-    Effect, Experiment, Finding, Observation, Phase, REDEPLOY, ServiceMap, Severity, Stack,
+    Experiment, Finding, Observation, Phase, REDEPLOY, ServiceMap, Severity, Stack,
 };
 use crate::explore::rules::{FAILS_OVER, Symptom};
 use crate::matrix::each;
@@ -45,9 +45,7 @@ pub(crate) fn list_caveats(
 
 /// A new machine lacks what the commands of the setup have written outside of volumes.
 fn find_unrepeated_steps(stack: &Stack, faults: &[Experiment]) -> Option<String> {
-    let replacing = faults
-        .iter()
-        .filter(|fault| fault.scenario.effect == Effect::Replaces);
+    let replacing = faults.iter().filter(|fault| fault.is_replacement());
     let replaced: Vec<&String> = replacing.flat_map(|fault| fault.cast.members()).collect();
     let mut steps = Vec::new();
     for node in &stack.cluster.steps[..stack.inherited] {

@@ -144,9 +144,11 @@ impl Search<'_> {
             return None;
         }
         let mut open = self.list_open();
-        // A replacement costs new machines afterwards, so one copy takes them all.
-        let is_replacing = self.list_running().any(Experiment::is_replacement);
-        open.retain(|next| !(is_replacing && next.is_replacement()));
+        // With `--prepare`, a replacement costs new machines afterwards, so one copy takes them all.
+        let is_prepared = self.stack.settings.prepare.is_some();
+        if is_prepared && self.list_running().any(Experiment::is_replacement) {
+            open.retain(|next| !next.is_replacement());
+        }
         open.retain(|next| !self.list_running().any(|own| is_next_replica(own, next)));
         let sequel = self.copies.iter().enumerate().find_map(|(number, copy)| {
             let last = copy
@@ -196,8 +198,12 @@ impl Search<'_> {
 
     fn ends_in_time(&self, next: &Experiment, start: Instant) -> bool {
         let end = start + next.length();
-        let grace = GRACE * u32::from(!next.scenario.is_sweep());
-        end < self.deadline && end + next.scenario.cost < self.deadline + grace
+        let mut latest = self.deadline;
+        // A sweep is never cancelled, so it gets no grace.
+        if !next.scenario.is_sweep() {
+            latest += GRACE;
+        }
+        end < self.deadline && end + next.scenario.cost < latest
     }
 
     /// The other stages of an upgrade will need machines as soon as its plain form has ended.

@@ -200,7 +200,7 @@ pub(super) fn list_harsher(suspicion: &Suspicion) -> Vec<Rounds> {
         list.push(repeat(experiment));
     }
     // Damage such as a leak adds up over brief experiments, and a long one does as much.
-    let has_length = scenario.effect != Effect::Replaces && !scenario.needs_work();
+    let has_length = !experiment.is_replacement() && !scenario.needs_work();
     if experiment.form == Form::Plain && has_length {
         list.push(Rounds::once(&experiment.with_form(Form::Long)));
     }
