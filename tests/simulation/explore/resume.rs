@@ -128,3 +128,16 @@ fn resumed_run_finds_a_bug_that_is_newer_than_the_passes() {
     let results = sim.explore(|options| options.resume = true);
     assert_eq!(describe(&results.findings), ["recovers stop db"]);
 }
+
+#[test]
+fn kept_finding_says_once_that_it_is_older_than_the_code() {
+    let mut sim = project("experiments: stop db, damage_after: 30s", &[NO_RESTART]);
+    sim.explore(|_| {});
+    let count_caveats = |sim: &mut Simulation| {
+        let results = sim.explore(|options| options.resume = true);
+        results.findings[0].hint.matches("An earlier run").count()
+    };
+    assert_eq!(count_caveats(&mut sim), 0);
+    assert_eq!(count_caveats(sim.edit(NO_RESTART.1, NO_RESTART.0)), 1);
+    assert_eq!(count_caveats(sim.file("app/server", "new")), 1);
+}

@@ -71,7 +71,7 @@ fn slow_recovery_is_a_delay_with_its_time() {
 fn suspicion_is_shown_at_once_and_withdrawn_with_a_reason() {
     for (start, reason) in [
         ("later 20", "It has ended by itself."),
-        ("later 40", "These settings allow it."),
+        ("later 40", "It is only a delay"),
     ] {
         let mut sim = project("experiments: stop db", &[SLOW_START, ("later 40", start)]);
         assert_eq!(sim.explore(|_| {}).cause(), None);

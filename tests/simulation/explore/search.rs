@@ -80,6 +80,7 @@ fn only_the_named_experiments_run() {
     let mut sim = project("experiments: kil", &[]);
     let refusal = sim.try_explore(|_| {}).unwrap_err();
     assert_eq!(refusal.message, "there is no experiment `kil`");
+    assert_eq!(refusal.hints[0], "Did you mean `kill`?");
     assert!(sim.calls(&["create"]).is_empty());
     let error = project("experiments: kill cache", &[])
         .explore(|_| {})

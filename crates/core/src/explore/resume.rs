@@ -158,6 +158,10 @@ fn apply_settings(results: &mut Exploration, stack: &Stack) {
 
 /// Keeps only what fails the run, because nothing else is known to hold for other code.
 fn forget_passes(results: &mut Exploration) {
+    for finding in &mut results.findings {
+        let caveat = "An earlier run found it, and the code may have changed since. Its reproducer shows whether it is fixed.";
+        finding.add_caveats([caveat.into()]);
+    }
     let findings = &results.findings;
     let fails = |name: &String| {
         let mut all = findings.iter();

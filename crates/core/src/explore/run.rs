@@ -19,6 +19,7 @@ use super::lab::workspace::Workspace;
 use super::resume::prepare_start;
 use super::scenarios::{self, list_faults};
 use super::search::state::Search;
+use crate::config::nearest;
 use crate::event::{Cause, Failure};
 use crate::explore::model::{Exploration, Stack, Tooling, UPGRADE_FAULTS, Update, refuse};
 use crate::run::search_cache::SearchCache;
@@ -93,11 +94,14 @@ fn check_kinds(stack: &Stack) -> Result<(), Failure> {
     for word in &stack.settings.experiments {
         let first = word.split(' ').next().unwrap_or_default();
         if !kinds.contains(&first) && !variations.contains(&&**word) {
+            let near = nearest(first, kinds.iter().chain(&variations).copied());
+            let question = near.map(|near| format!("Did you mean `{near}`?"));
             let kinds = kinds.join(", ");
             let hint = format!(
                 "Give the name of one, a variation such as `idle`, or a fault: {kinds}. Repeat the option for several."
             );
-            return Err(refuse(format!("there is no experiment `{word}`")).hint(hint));
+            let failure = refuse(format!("there is no experiment `{word}`"));
+            return Err(failure.with_hints(question).hint(hint));
         }
     }
     Ok(())

@@ -14,6 +14,7 @@ use crate::explore::model::{Experiment, Finding, Observation, Phase, Progress, S
 use crate::explore::rules::{Breach, FAILS_OVER, Purpose, RECOVERS, RETURNS, Rule, Symptom};
 
 pub(super) const EXPLAINED: &str = "Another finding explains it.";
+const ALLOWED_DELAY: &str = "It is only a delay, which these settings allow.";
 
 impl Search<'_> {
     /// Takes the progress of a running job.
@@ -94,6 +95,7 @@ impl Search<'_> {
                 && suspicion.needs_control == new.needs_control;
             if filed.is_none() && (is_known || !was_right) {
                 let reason = match (fails, is_known) {
+                    (false, _) if new.finding.severity() == Severity::Delay => ALLOWED_DELAY,
                     (false, _) => "These settings allow it.",
                     (_, true) => EXPLAINED,
                     _ => "It has ended otherwise than expected.",
