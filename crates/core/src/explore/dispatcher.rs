@@ -41,6 +41,7 @@ pub(super) async fn dispatch(
             result = Err(Failure::interrupted().hint(hint));
         }
         let room = capacity.as_ref().map_or(labs.len(), |own| own.copies);
+        search.is_saturated = capacity.as_ref().is_some_and(|own| own.is_saturated);
         while result.is_ok()
             && let Some((number, job)) = search.choose_job(now, room)
         {

@@ -102,6 +102,8 @@ pub(crate) struct Capacity {
     pub copies: usize,
     /// The most that the memory allows.
     pub max_copies: usize,
+    /// Whether the processors had no idle time in the last sample.
+    pub is_saturated: bool,
     copy_memory: u64,
     last: Reading,
     overloaded_samples: u32,
@@ -121,6 +123,7 @@ impl Capacity {
         Self {
             copies: max_copies.min(2),
             max_copies,
+            is_saturated: false,
             copy_memory,
             last: with_one,
             overloaded_samples: 0,
@@ -133,7 +136,8 @@ impl Capacity {
         let load = reading.load_since(&self.last);
         self.last = reading;
         self.overloaded_samples += 1;
-        if load < OVERLOAD {
+        self.is_saturated = load >= OVERLOAD;
+        if !self.is_saturated {
             self.overloaded_samples = 0;
         }
         if self.overloaded_samples >= OVERLOADED_SAMPLES {

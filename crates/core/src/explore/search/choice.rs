@@ -36,7 +36,7 @@ impl Search<'_> {
         }
         let is_awake = |copy: &&CopyState| match copy.task {
             None | Some(Task::Audit | Task::Remove) => false,
-            Some(_) => copy.progress.waited(now) < SLEEP_AFTER,
+            Some(_) => self.is_saturated || copy.progress.waited(now) < SLEEP_AFTER,
         };
         let has_room = self.copies.iter().filter(is_awake).count() < room;
         let is_parallel = self.copies.iter().filter(|copy| !copy.is_retired).count() > 1;

@@ -118,7 +118,8 @@ impl Search<'_> {
         self.register.note(format!("{result}: {}", finding.message));
     }
 
-    /// The suspect itself comes first, and needs no `room`. A delay and a repetition wait unless `has_time`.
+    /// The suspect itself comes first, and needs `room` only on a saturated workstation. A delay and a repetition wait
+    /// unless `has_time`.
     pub(super) fn choose_test(&mut self, has_room: bool, has_time: bool) -> Option<Assignment> {
         let number = self.find_free()?;
         let mut tests = Vec::new();
@@ -135,8 +136,8 @@ impl Search<'_> {
             let rank = (Reverse(finding.severity()), finding.evidence.includes.len());
             for (position, Candidate { role, copy, .. }) in inquiry.candidates.iter().enumerate() {
                 let is_urgent = finding.severity() == Severity::Damage && *role != Role::Repeat;
-                if copy.is_none() && (has_room || *role == Role::Suspect) && (has_time || is_urgent)
-                {
+                let is_extra = *role == Role::Suspect && !self.is_saturated;
+                if copy.is_none() && (has_room || is_extra) && (has_time || is_urgent) {
                     tests.push((*role, rank, index, position));
                 }
             }

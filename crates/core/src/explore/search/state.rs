@@ -57,6 +57,9 @@ pub(crate) struct Search<'a> {
     /// The faults that belong to other parts. Those that appear later stay with the part that discovers them.
     pub(super) foreign: HashSet<String>,
     pub(super) copies: Vec<CopyState>,
+    /// Whether the workstation has no idle time. A copy may then wait only because it is slow, and a further one would
+    /// slow all others down.
+    pub is_saturated: bool,
     pub(super) inquiries: Vec<Inquiry>,
     /// The experiments that have had no result once.
     pub(super) repeated: HashSet<String>,
@@ -89,6 +92,7 @@ impl<'a> Search<'a> {
             part: part.unwrap_or((1, 1)),
             foreign: HashSet::new(),
             copies: copies.collect(),
+            is_saturated: false,
             inquiries: Vec::new(),
             repeated: HashSet::new(),
             settled: HashSet::new(),

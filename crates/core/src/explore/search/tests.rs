@@ -118,7 +118,7 @@ fn missing_write_outlives_its_copy() {
 }
 
 #[test]
-fn suspect_is_confirmed_beside_the_copy_that_still_waits() {
+fn suspect_is_confirmed_beside_the_copy_that_still_waits_if_a_processor_has_time() {
     let stack = open("check: ./smoke");
     let now = Instant::now();
     let mut search = begin(&stack, 2, now);
@@ -128,6 +128,9 @@ fn suspect_is_confirmed_beside_the_copy_that_still_waits() {
     search.observe(first, progress, now + 5 * SECOND);
     assert!(search.choose_job(now + 5 * SECOND, 1).is_none());
     search.observe(first, progress, now + 12 * SECOND);
+    search.is_saturated = true;
+    assert!(search.choose_job(now + 12 * SECOND, 1).is_none());
+    search.is_saturated = false;
     let (second, test) = search.choose_job(now + 12 * SECOND, 1).unwrap();
     assert_eq!(test.name, format!("confirm {}", suspect.name));
     assert!(first != second && search.results().findings.is_empty());
