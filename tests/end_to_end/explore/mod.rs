@@ -217,7 +217,7 @@ fn cell_of_the_report_opens_its_timeline() {
             .replace("$lines[0] // \"no answer", "\"<img src=x> correct-horse"),
     );
     project
-        .kitchen("explore --fail-fast --budget 5m --html report.html")
+        .kitchen("explore --fail-fast -c 1 --budget 5m --html report.html")
         .exits(10)
         .prints_no("correct-horse");
     assert!(!project.read("report.html").contains("correct-horse"));
