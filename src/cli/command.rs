@@ -146,6 +146,12 @@ pub enum Command {
     /// member and link. Each finding comes with a test that shows it. Exits with 10 if there is one.
     #[command(after_long_help = super::commands::explore::EXAMPLES)]
     Explore(super::commands::explore::Explore),
+    /// Accept the findings of the last exploration, so that later ones fail only on new bugs
+    ///
+    /// Writes each finding and its reproducer to the directory `kitchen-findings`, which you commit. Removes
+    /// those from it that the last exploration has shown to be gone.
+    #[command(after_long_help = super::commands::accept::EXAMPLES)]
+    Accept(super::commands::accept::Accept),
     /// Test again whenever a file changes, from the first step that the change concerns
     ///
     /// Keys: enter runs again, `a` runs everything, `f` the failed step, `s` opens a shell on the failed

@@ -152,6 +152,7 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Step(step)) => commands::step::step(&step),
         Some(Command::Test(test)) => commands::test::test(&test),
         Some(Command::Explore(args)) => commands::explore::explore(&args),
+        Some(Command::Accept(args)) => commands::accept::accept(&args),
         Some(Command::Plan(plan)) => commands::plan::plan(&plan),
         Some(Command::Plugin(plugin)) => commands::plugin::plugin(&plugin),
         Some(Command::Login(login)) => commands::login::login(&login),

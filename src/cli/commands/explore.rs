@@ -41,6 +41,7 @@ Examples:
   kitchen explore --check ./smoke --experiment 'kill db'   runs one experiment
   kitchen explore --write ./order --read ./list-orders     finds lost and doubled work
   kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
+  kitchen explore --since origin/main --check ./smoke      for a pull request
   kitchen explore --url http://localhost:8080/orders
   kitchen explore web-debian-12                        with its own steps and verifiers
 
@@ -64,7 +65,8 @@ pub struct Explore {
     /// and as its last argument unless it names that variable
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     write: Option<String>,
-    /// COMMAND prints the id of each effect of --write on a line; repeat it for effects that must agree
+    /// COMMAND prints the id of each effect of --write on a line; repeat it for effects that must agree, and
+    /// write 'NAME: COMMAND' to give each a name
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     read: Vec<String>,
     /// Run these commands on MEMBER, which then gets no faults
@@ -77,6 +79,10 @@ pub struct Explore {
     /// Upgrade with the project's own COMMAND, which runs in the directory of its target
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     upgrade_command: Option<String>,
+    /// Run the reproducers of earlier findings, and then only the experiments on what differs from REF, which is a
+    /// git ref or a directory
+    #[arg(long, value_name = "REF", value_parser = NonEmptyStringValueParser::new())]
+    since: Option<String>,
     /// Time limit of the check before any fault [default: 60s]
     #[arg(long, value_name = "TIME", value_parser = positive_duration)]
     check_timeout: Option<Duration>,
@@ -218,7 +224,7 @@ fn read_separate_auto(args: &Explore) -> Explore {
     args
 }
 
-fn lock_project() -> Result<Lock, CliError> {
+pub(super) fn lock_project() -> Result<Lock, CliError> {
     let kitchen = loaded::working_directory()?.join(".kitchen");
     let hint = "A project can have one exploration at a time.";
     Lock::take(&kitchen, explore::LOCK, "explore", None)
@@ -263,7 +269,11 @@ fn open_workspace(args: &Explore) -> Result<(Workspace, Provenance), CliError> {
     let names = args.experiment.iter();
     let named = names.map(|name| provenance::for_header(&format!("--experiment {name}")));
     let resumed = args.resume.then(|| "--resume".into());
-    tested.partial.extend(named.chain(only).chain(resumed));
+    let since = args.since.iter();
+    let since = since.map(|word| provenance::for_header(&format!("--since {word}")));
+    tested
+        .partial
+        .extend(named.chain(only).chain(since).chain(resumed));
     Ok((workspace, tested))
 }
 
@@ -313,8 +323,9 @@ fn override_settings(settings: &mut Settings, args: Explore) {
         settings.upgrade_from = args.upgrade_from;
     }
     if !args.read.is_empty() {
-        settings.read = args.read;
+        settings.set_reads(&args.read);
     }
+    settings.since = args.since;
     settings.write = args.write.or(settings.write.take());
     settings.upgrade_command = args.upgrade_command.or(settings.upgrade_command.take());
     settings.concurrency = args.concurrency.or(settings.concurrency);
@@ -387,7 +398,7 @@ fn run_and_show(
         Box::pin(explore::explore(workspace, options, &show)),
         &options.stop,
     )?;
-    if !results.map.services.is_empty() {
+    if !results.map.services.is_empty() || (results.since.is_some() && results.error.is_none()) {
         say(&text::summarize(&results, &program));
     }
     if is_json {

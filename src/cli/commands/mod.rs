@@ -2,6 +2,7 @@
 //! `create`, `converge`, `setup` and `verify` only call `cli::run`, and have no file. `heal` is
 //! beside `step`, and `restore` beside `snapshot`.
 
+pub(crate) mod accept;
 pub(crate) mod check;
 pub(crate) mod completions;
 pub(crate) mod console;

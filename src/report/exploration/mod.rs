@@ -1,9 +1,10 @@
-//! The reports of `kitchen explore`. `table`, `delays` and `deployment` have the content that `text` and the HTML page share.
+//! The reports of `kitchen explore`. `table`, `delays`, `diagnosis` and `deployment` have the content that `text` and the HTML page share.
 
 #[cfg(test)]
 mod advice_tests;
 pub(super) mod delays;
 pub(super) mod deployment;
+pub(super) mod diagnosis;
 pub(super) mod junit;
 pub(super) mod table;
 #[cfg(test)]

@@ -15,6 +15,7 @@ back in 2s: it passed again 2s after the fault had ended.
 down for 2s: it failed for 2s, and passed again during the fault.
 -: not tried.";
 pub const UNCONFIRMED: &str = "Unconfirmed";
+pub const GONE: &str = "Gone";
 const MAX_LISTED: usize = 6;
 
 pub struct Table<'a> {
@@ -262,7 +263,16 @@ pub fn describe_severity(finding: &Finding) -> &'static str {
 /// The result, and how much was covered.
 pub fn headline(results: &Exploration) -> String {
     if results.experiments.is_empty() {
-        return "No experiment ran".into();
+        return match (&results.since, results.findings.len()) {
+            (Some(since), 0) if results.error.is_none() => {
+                format!(
+                    "No new finding: no experiment concerns a change since {}",
+                    since.release
+                )
+            }
+            (_, 0) => "No experiment ran".into(),
+            (_, count) => format!("{} of an earlier run", count_of(count, "finding")),
+        };
     }
     let mut trials = results.experiments.iter();
     if results.findings.is_empty() && trials.all(|trial| trial.undecided.is_some()) {

@@ -8,7 +8,7 @@ use banquet_core::timeline::sequence::Diagram;
 use banquet_core::verdict::duration;
 
 use super::table::{self, Cell, Grade, Table};
-use super::{delays, deployment};
+use super::{delays, deployment, diagnosis};
 use crate::report::lines::text::{elapsed, safe};
 
 const HEADING: &str = "----->";
@@ -27,6 +27,10 @@ pub fn describe_update(update: &Update, program: &str) -> String {
     match update {
         Update::Phase(text) => block(HEADING, text, []),
         Update::Note(text) => block("", text, []),
+        Update::Compared(since) => {
+            let (title, lines) = diagnosis::describe_changes(since);
+            block(HEADING, &title, lines)
+        }
         Update::Mapped(map) => {
             block(HEADING, "Map", table::describe_map(map))
                 + "\n"
@@ -89,7 +93,7 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
             [],
         ));
     }
-    let gaps = table::list_gaps(results);
+    let gaps = [table::list_gaps(results), diagnosis::list_gaps(results)].concat();
     if !gaps.is_empty() {
         blocks.push(block(HEADING, "Not covered", gaps));
     }
@@ -101,9 +105,14 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         lines.push(delays::LEGEND.into());
         blocks.push(block(HEADING, "Delays", lines));
     }
+    for finding in &results.gone {
+        let proof = format!("Its reproducer {} passes.", finding.reproducer);
+        blocks.push(block(HEADING, &title(table::GONE, finding), [proof]));
+    }
     for (kind, finding) in table::group_findings(results).skip(results.findings.len()) {
         let doubts = finding.hint.lines().filter(|_| kind == table::UNCONFIRMED);
-        let lines = doubts.map(String::from);
+        let cause = diagnosis::describe_cause(finding);
+        let lines = cause.into_iter().chain(doubts.map(String::from));
         let lines = lines.chain([finding.reproduce_command(program)]);
         blocks.push(block(WARNING, &title(kind, finding), lines));
     }
@@ -119,6 +128,8 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
         )
     }));
     blocks.extend(describe_failing(&results.findings, program));
+    let counts = diagnosis::count_by_status(results);
+    blocks.extend(counts.map(|counts| block(HEADING, &format!("Findings: {counts}"), [])));
     blocks.push(block(
         HEADING,
         &format!(
@@ -173,11 +184,19 @@ pub fn report(results: &Exploration, program: &str) -> String {
 pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     let mut lines = table::describe_work(finding);
     if let Some(sweep) = &finding.sweep {
-        lines.extend(Diagram::new(&sweep.messages, sweep.culprit).to_lines());
+        lines.extend(Diagram::new(sweep).to_lines());
         lines.extend(quote_logs(finding).next().map(|_| "From the logs:".into()));
     }
     lines.extend(quote_logs(finding));
     lines.extend(finding.hint.lines().map(String::from));
+    for (label, texts) in diagnosis::list_parts(finding) {
+        let labels = std::iter::once(format!("{label}:")).chain(std::iter::repeat(String::new()));
+        lines.extend(
+            labels
+                .zip(texts)
+                .map(|(label, text)| format!("{label:10} {text}")),
+        );
+    }
     let experiments: Vec<String> = finding
         .shown_by
         .keys()
@@ -192,7 +211,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     let runs = finding.describe_runs();
     lines.extend(runs.map(|runs| format!("           It has {runs}.")));
     lines.push(format!(
-        "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
+        "To accept it, run `{program} accept`, or add {} to `accept` of `explore` in kitchen.yml.",
         finding.accept
     ));
     lines
@@ -218,7 +237,10 @@ fn describe_failing(findings: &[Finding], program: &str) -> Vec<String> {
     if length > SCREEN {
         let digest = findings.iter().rev().flat_map(|finding| {
             let logs = choose_telling(quote_logs(finding), &finding.message, DIGESTED_LOGS);
-            std::iter::once(finding.message.clone()).chain(logs)
+            let cause = diagnosis::describe_cause(finding).map(|text| format!("  {text}"));
+            std::iter::once(finding.message.clone())
+                .chain(cause)
+                .chain(logs)
         });
         blocks.push(block(ALARM, "In short:", digest));
     }

@@ -108,6 +108,14 @@ const BASED_ON: &[Key] = keys! {
 /// A git ref, a directory or `NAME=VALUE`, or a list of these.
 pub(crate) const RELEASE: Type = Type::Either(&[Type::Text, Type::List(&Type::Text)]);
 
+/// A command, a list of commands, or a map of them by their names.
+pub(crate) const READS: Type = Type::Either(&[
+    Type::Text,
+    Type::List(&Type::Text),
+    Type::Map(&Type::Text),
+    Type::Null,
+]);
+
 pub(crate) const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
 
 const EXPLORE: &[Key] = keys! {
@@ -119,8 +127,8 @@ const EXPLORE: &[Key] = keys! {
     url: Text;
     /// A command that does one piece of work for the id that it gets, and exits with 0 if that was acknowledged.
     write: Text;
-    /// A command that prints the id of each effect of `write` on a line, or a list of such commands.
-    read: NAMES;
+    /// A command that prints the id of each effect of `write` on a line, or several such commands: a list, or a map by their names.
+    read: READS;
     /// The member that runs all these commands.
     from: Text, default "the workstation";
     /// Tests the upgrade from this release, in place of the faults: a git ref, a directory, or `NAME=VALUE`.
@@ -182,8 +190,16 @@ const EXPLORE: &[Key] = keys! {
     accept: List(&Object(keys! {
         /// The broken rule.
         rule: Text, required;
+        /// The first of the finding's suspects. An entry needs this or `member`.
+        suspect: Text, default "any";
+        /// The cause, such as `old-address`, or `unknown`.
+        cause: Text, default "any";
+        /// The service at the other end of the link that the cause is about.
+        peer: Text, default "any";
+        /// The reads that may show the damage, by their names.
+        read: NAMES, default "any";
         /// A member or service that was hit or broke.
-        member: Text, required;
+        member: Text, default "any";
         /// Accept the finding only under this fault.
         fault: Text, default "any";
     }));

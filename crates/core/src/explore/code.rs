@@ -13,9 +13,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::lab::workspace::{Workspace, find_compose_project};
+use super::model::ACCEPTED_DIRECTORY;
 
 /// Relative to the project.
 const FILE: &str = ".kitchen/explore/code.json";
+/// Begins the names of the files of an old release.
+const OLD: &str = "the old ";
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct CodeVersion {
@@ -41,7 +44,7 @@ impl CodeVersion {
         version.add_files("", &files);
         let old = workspace.stack.old().release.as_ref();
         if let Some(old) = old.filter(|old| old.root != workspace.root()) {
-            version.add_files("the old ", &list_files(workspace, old));
+            version.add_files(OLD, &list_files(workspace, old));
         }
         // Templates and Compose also read variables, and files that git ignores.
         let digests = &mut version.digests;
@@ -59,6 +62,12 @@ impl CodeVersion {
         let json = fs::read(workspace.root().join(FILE)).ok()?;
         let version: Self = serde_json::from_slice(&json).ok()?;
         (version.run == run).then_some(version)
+    }
+
+    /// The paths of the working tree, among other names.
+    pub fn list_names(&self) -> Vec<String> {
+        let names = self.digests.keys().filter(|name| !name.starts_with(OLD));
+        names.cloned().collect()
     }
 
     pub fn store(&self, workspace: &Workspace) -> io::Result<()> {
@@ -113,7 +122,9 @@ impl CodeVersion {
 }
 
 fn list_files(workspace: &Workspace, release: &Release) -> Code {
-    CodeReader::new(workspace.root(), [release]).list_tree(release)
+    let mut files = CodeReader::new(workspace.root(), [release]).list_tree(release);
+    files.retain(|name, _| !name.split('/').any(|part| part == ACCEPTED_DIRECTORY));
+    files
 }
 
 /// Without symbolic links in its directories.

@@ -5,8 +5,8 @@ use std::io;
 use std::time::Duration;
 
 use banquet_system::files::remove_if_exists;
-use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
 use tokio::time::{Instant, interval_at};
 
 use super::findings::register::Notice;
@@ -16,7 +16,7 @@ use super::lab::journal::Journal;
 use super::lab::workspace::Site;
 use super::search::state::Search;
 use crate::event::Failure;
-use crate::explore::model::{Exploration, Line};
+use crate::explore::model::{Exploration, JobEnd, Line};
 
 /// The search hears this often how far the jobs are.
 const TICK: Duration = Duration::from_secs(1);
@@ -46,7 +46,8 @@ pub(super) async fn dispatch(
             && let Some((number, job)) = search.choose_job(now, room)
         {
             busy.insert(number);
-            running.push(async move { (number, labs[number].perform(stack, setup, job).await) });
+            let job = labs[number].perform(stack, setup, job);
+            running.push(job.map(move |end| (number, end)).boxed_local());
         }
         let notices = search.register.take_notices();
         if !notices.is_empty() {
@@ -65,10 +66,16 @@ pub(super) async fn dispatch(
         }
         tokio::select! {
             biased;
-            Some((number, end)) = running.next() => {
-                busy.remove(&number);
-                result = result.and(search.finish(number, end));
-            }
+            Some((number, end)) = running.next() => match end {
+                JobEnd::Ran(seen) if let Some(treatment) = search.choose_cure(number, &seen) => {
+                    let cure = labs[number].treat((stack, setup), seen, treatment);
+                    running.push(cure.map(move |end| (number, end)).boxed_local());
+                }
+                end => {
+                    busy.remove(&number);
+                    result = result.and(search.finish(number, end));
+                }
+            },
             _ = ticks.tick() => {
                 for &number in &busy {
                     search.observe(number, labs[number].progress.get(), Instant::now());
@@ -90,6 +97,11 @@ fn deliver(journal: &Journal<'_>, setup: &[Line], notice: Notice) -> io::Result<
         Notice::Show(update) => (journal.report)(update),
         Notice::WriteReproducer(finding, lines) => {
             let mut title = format!("{}\n{}\n", finding.message, finding.hint);
+            title.extend(
+                finding
+                    .find_cause()
+                    .map(|own| format!("{}\n", own.explanation)),
+            );
             let runs = finding.describe_runs();
             title.extend(runs.map(|runs| format!("This test has {runs}.\n")));
             title += &format!(

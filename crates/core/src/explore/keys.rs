@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::causes;
 use super::rules::{self, promises};
 use super::scenarios::list_faults;
 use crate::config::file_keys::TOP;
 use crate::config::{Config, Node, Place, Problems, Value};
 use crate::explore::model::{
-    Acceptance, Concurrency, RuleChange, Settings, Severity, UPGRADE_FAULTS,
+    Concurrency, Identity, RuleChange, Settings, Severity, UPGRADE_FAULTS,
 };
 use crate::matrix::Replicas;
 use crate::matrix::values::fields::Fields;
@@ -26,7 +27,11 @@ impl Settings {
         }
         let (rules, promises) = fields.inner("rules").map(read_rules).unwrap_or_default();
         let fail_on = fields.one_of("fail_on", &["any", "damage"]);
+        let (read_names, read) = fields.named_commands("read");
         let settings = Self {
+            read_names,
+            read,
+            since: None,
             places,
             rules,
             promises,
@@ -36,7 +41,6 @@ impl Settings {
             check: fields.command("check"),
             url: fields.text("url"),
             write: fields.command("write"),
-            read: fields.texts("read").unwrap_or_default(),
             from: fields.text("from"),
             check_timeout: fields.span("check_timeout"),
             budget: fields.span("budget"),
@@ -120,8 +124,9 @@ fn read_replicas(fields: &mut Fields<'_, '_>) -> Option<Replicas> {
     Replicas::read(node).or_else(|| fields.wrong("replicas", node, Replicas::FORM))
 }
 
-fn read_accepted(fields: &mut Fields<'_, '_>) -> Option<Vec<Acceptance>> {
-    const FORM: &str = "a list of maps such as `{rule: recovers, member: db}`";
+fn read_accepted(fields: &mut Fields<'_, '_>) -> Option<Vec<Identity>> {
+    const FORM: &str =
+        "a list of maps such as `{rule: recovers, suspect: web, cause: old-address}`";
     let node = fields.take("accept")?;
     let list = node
         .as_list()
@@ -129,18 +134,24 @@ fn read_accepted(fields: &mut Fields<'_, '_>) -> Option<Vec<Acceptance>> {
     let faults = [list_faults(false), list_faults(true), UPGRADE_FAULTS.into()].concat();
     let mut words: Vec<&str> = rules::ALL.iter().map(|rule| rule.word).collect();
     words.extend(promises::ALL.map(|promise| promise.word));
+    let causes = causes::list_words();
     let read = |item: &'_ Node, mut inner: Fields<'_, '_>| {
         let rule = inner.one_of("rule", &words);
-        let (member, fault) = (inner.text("member"), inner.one_of("fault", &faults));
-        if inner.take("rule").and(inner.take("member")).is_none() {
+        let identity = Identity {
+            rule: rule.unwrap_or_default().into(),
+            suspect: inner.text("suspect"),
+            cause: inner.one_of("cause", &causes).map(String::from),
+            peer: inner.text("peer"),
+            read: inner.texts("read").unwrap_or_default(),
+            member: inner.text("member"),
+            fault: inner.one_of("fault", &faults).map(String::from),
+        };
+        let service = inner.take("member").or(inner.take("suspect"));
+        if inner.take("rule").and(service).is_none() {
             inner.wrong::<()>("accept", item, FORM);
         }
         inner.finish("`accept`");
-        Some(Acceptance {
-            rule: rule?,
-            member: member?,
-            fault,
-        })
+        Some(identity)
     };
     let accepted = list.iter().filter_map(|item| match item.as_map() {
         Some(map) => read(item, fields.other(map, fields.inner_keys("accept"))),

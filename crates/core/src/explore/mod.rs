@@ -3,19 +3,22 @@
 //!
 //! `run` leads through it. The `baseline` starts the first copy, `copies` decides how many more take part, and the
 //! `dispatcher` then gives the jobs of the search to them. `keys` reads the settings, and `resume` the last results,
-//! which count only for the same `code`. Each of these folders uses only the later ones:
+//! which count only for the same `code`. `earlier` has the findings of earlier runs, and accepts them. Each of these folders uses only the later ones:
 //!
 //! - `search` chooses the next job from the results and the time.
 //! - `findings` judges runs, and merges, accepts and explains their symptoms.
+//! - `causes` has one file for each cause of a finding, and chooses the cures that tell them apart.
 //! - `scripts` writes the steps of a test.
 //! - `scenarios` has one file for each fault, and `rules` one for each rule.
 //! - `lab` runs a job on a copy.
 //! - `model` has the data.
 
 mod baseline;
+mod causes;
 mod code;
 mod copies;
 mod dispatcher;
+mod earlier;
 mod findings;
 mod keys;
 mod lab;
@@ -27,12 +30,13 @@ mod scenarios;
 mod scripts;
 mod search;
 
+pub use earlier::{Acceptance, accept};
 pub use lab::journal::Options;
 pub use lab::template::{PROJECT_FILE, UNFINISHED_FILE};
 pub use lab::workspace::Workspace;
 pub use model::{
-    Advice, Concurrency, Delay, Exploration, Finding, Order, ServiceMap, Settings, Severity, Trial,
-    Update, Upgrade, Way,
+    Advice, Concurrency, Delay, Diagnosis, Exploration, Finding, Order, Place, ServiceMap,
+    Settings, Severity, Since, Status, Trial, Update, Upgrade, Way,
 };
 pub use run::explore;
 pub use scenarios::{describe_fault, is_optional, list_faults};

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use super::code::CodeVersion;
+use super::earlier::list_earlier;
 use super::lab::journal::Options;
 use super::lab::template::LAST_FILE;
 use super::lab::workspace::Workspace;
 use crate::event::{Cause, Failure};
-use crate::explore::model::{Exploration, Finding, NotCovered, Severity, Stack, hash};
+use crate::explore::model::{Exploration, Finding, NotCovered, Severity, Stack, Status, hash};
 use crate::explore::rules::are_related;
 use crate::plan::and_more;
 use crate::state::Format;
@@ -38,6 +39,8 @@ pub(super) fn prepare_start(workspace: &Workspace, options: &Options) -> Result<
         Format::EXPLORATION.check_file(&stack.root.join(LAST_FILE))?;
     }
     let results = Exploration {
+        not_retested: list_earlier(workspace, &settings, options.part),
+        since: stack.since.clone(),
         format: Format::EXPLORATION.version,
         run: options.id.to_string(),
         cluster: stack.cluster.name.clone(),
@@ -154,6 +157,9 @@ fn apply_settings(results: &mut Exploration, stack: &Stack) {
     accepted.extend(findings.extract_if(.., |finding| stack.accepts(finding)));
     findings.retain(|finding| stack.settings.fails_on(&finding.rule, finding.severity()));
     results.unconfirmed.clear();
+    for finding in findings.iter_mut().chain(accepted) {
+        finding.status = Status::Known;
+    }
 }
 
 /// Keeps only what fails the run, because nothing else is known to hold for other code.
@@ -170,6 +176,7 @@ fn forget_passes(results: &mut Exploration) {
     results.experiments.retain(|trial| fails(&trial.name));
     results.delays.retain(|delay| fails(&delay.experiment));
     results.accepted.clear();
+    results.gone.clear();
     results.request.clear();
     results.not_covered = NotCovered::default();
 }

@@ -61,6 +61,12 @@ pub async fn explore(
         code,
         is_code_stored: false,
     };
+    if let Some(since) = &stack.since {
+        report(Update::Compared(since.clone()));
+        if since.changes.is_empty() && results.not_retested.is_empty() {
+            return Ok(archive.finish(results));
+        }
+    }
     let (name, budget) = (&stack.cluster.name, time(stack.settings.budget()));
     let greeting = format!("Starting {name}. The budget is {budget}.");
     report(Update::Phase(greeting));
@@ -141,6 +147,11 @@ async fn search(
         // That of a resumed exploration is out of date.
         upgrade.advice = None;
     }
+    baseline.files = archive
+        .code
+        .iter()
+        .flat_map(CodeVersion::list_names)
+        .collect();
     let writer = &baseline.writer;
     copies.prepare(journal, labs, writer, outside).await?;
     let inputs = (baseline, results.clone());

@@ -13,4 +13,4 @@ pub(crate) use crate::record::mask_apparent_secrets;
 pub(crate) use book::LogBook;
 pub use line::choose_telling;
 pub(crate) use line::{find_ids, shape};
-pub(crate) use quote::{Circumstances, News, Shapes, list_outages};
+pub(crate) use quote::{Circumstances, News, Shapes, list_outages, quote_line};

@@ -15,6 +15,9 @@ const QUOTED_LINES: usize = 12;
 const ID_LINES: usize = 6;
 /// So many last lines of a member tell of the state in which it stays.
 const LAST_LINES: usize = 4;
+/// A list of lines has at most so many, and so many of one shape.
+const LISTED_LINES: usize = 300;
+const REPETITIONS: usize = 10;
 /// The most characters that are shown of a line.
 const WIDTH: usize = 400;
 /// Clients complain for at most so many microseconds after an outage has ended.
@@ -127,6 +130,19 @@ impl<'a> News<'a> {
             .map(|entry| entry.member)
             .collect();
         troubled.into_iter().map(String::from).collect()
+    }
+
+    /// The last new lines of `member`, in their order. They can have secrets that the run does not know.
+    pub fn list_new_lines(&self, member: &str) -> Vec<&'a str> {
+        let entries = self.entries.iter();
+        let new =
+            entries.filter(|entry| entry.member == member && entry.is_new && entry.is_current);
+        let mut lines: Vec<_> = new
+            .flat_map(|entry| entry.pattern.lines.iter().rev().take(REPETITIONS))
+            .collect();
+        lines.sort_by_key(|line| line.at);
+        let first = lines.len().saturating_sub(LISTED_LINES);
+        lines[first..].iter().map(|line| &*line.text).collect()
     }
 
     fn list_last_new(&self) -> impl Iterator<Item = &Entry<'a>> {
@@ -345,13 +361,19 @@ impl<'a> Quote<'a> {
     }
 
     fn render(&self) -> String {
-        let mut text = mask_apparent_secrets(self.text);
-        if let Some((end, _)) = text.char_indices().nth(WIDTH) {
-            text.replace_range(end.., "…");
-        }
+        let line = quote_line(self.member, self.text);
         match self.count {
-            1 => format!("{} | {text}", self.member),
-            count => format!("{} | {text} ({count} times)", self.member),
+            1 => line,
+            count => format!("{line} ({count} times)"),
         }
     }
+}
+
+/// Masks and shortens a line of `member`.
+pub(crate) fn quote_line(member: &str, text: &str) -> String {
+    let mut text = mask_apparent_secrets(text);
+    if let Some((end, _)) = text.char_indices().nth(WIDTH) {
+        text.replace_range(end.., "…");
+    }
+    format!("{member} | {text}")
 }

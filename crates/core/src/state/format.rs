@@ -41,6 +41,8 @@ impl Format {
     pub const REQUEST: Self = Self::new("format", 1);
     /// `runs/RUN/exploration.json` and `explore/last.json`.
     pub(crate) const EXPLORATION: Self = Self::new("format", 1);
+    /// `kitchen-findings/NAME.json` of the project.
+    pub(crate) const ACCEPTED_FINDING: Self = Self::new("format", 1);
 
     const fn new(key: &'static str, version: u32) -> Self {
         Self { key, version }

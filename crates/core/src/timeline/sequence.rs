@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use super::work::{Message, Point};
+use super::work::{Fate, Message, MessageFault, Sweep};
 
 /// The text diagram of a longer request shows only this many messages around the culprit.
 const MAX_ROWS: usize = 30;
@@ -12,40 +12,82 @@ pub struct Diagram<'a> {
     /// In the order of their first message.
     pub participants: Vec<&'a str>,
     pub arrows: Vec<Arrow<'a>>,
+    /// Whether it shows a run with the fault, and not a clean one.
+    pub has_fault: bool,
+    /// The numbers of the messages that only a clean run has.
+    missing: Vec<usize>,
 }
 
 pub struct Arrow<'a> {
-    /// Counts from 1.
+    /// Its number in a clean run, from 1.
     pub number: usize,
     /// Positions among the participants.
     pub from: usize,
     pub to: usize,
     pub is_reply: bool,
     pub label: &'a str,
-    /// The fault that has done the damage here.
-    pub fault: Option<String>,
+    /// Whether the fault has hit it.
+    pub is_struck: bool,
+    /// That fault, or that it is repeated.
+    pub mark: Option<String>,
 }
 
 impl<'a> Diagram<'a> {
-    pub fn new(messages: &'a [Message], culprit: Option<Point>) -> Self {
+    /// The run with the fault if the sweep has recorded that, and otherwise a clean one.
+    pub fn new(sweep: &'a Sweep) -> Self {
+        let find_fate = |position| match sweep.culprit {
+            Some(point) if point.message == position => (position, Fate::Struck),
+            _ => (position, Fate::Passed),
+        };
+        let has_fault = !sweep.story.is_empty();
+        let passages: Vec<(usize, Fate)> = if has_fault {
+            let story = sweep.story.iter();
+            story.map(|own| (own.message, own.fate)).collect()
+        } else {
+            (0..sweep.messages.len()).map(find_fate).collect()
+        };
         let mut participants = IndexSet::new();
         let mut arrows = Vec::new();
-        for (index, message) in messages.iter().enumerate() {
+        for (position, fate) in passages {
+            let Some(message) = sweep.messages.get(position) else {
+                continue;
+            };
             let (from, _) = participants.insert_full(message.sender());
             let (to, _) = participants.insert_full(message.receiver());
-            let culprit = culprit.filter(|point| point.message == index);
             arrows.push(Arrow {
-                number: index + 1,
+                number: position + 1,
                 from,
                 to,
                 is_reply: message.is_reply,
                 label: &message.label,
-                fault: culprit.map(|point| point.fault.describe(&message.client, &message.server)),
+                is_struck: fate == Fate::Struck,
+                mark: write_mark(sweep, message, fate),
             });
         }
         Self {
             participants: participants.into_iter().collect(),
+            missing: sweep.list_missing().iter().map(|own| own + 1).collect(),
             arrows,
+            has_fault,
+        }
+    }
+
+    /// A sentence about the messages that the fault has prevented.
+    pub fn describe_missing(&self) -> Option<String> {
+        let runs = self.missing.chunk_by(|first, second| first + 1 == *second);
+        let ranges = runs.map(|run| match run {
+            [first, .., last] => format!("{first} to {last}"),
+            _ => run[0].to_string(),
+        });
+        let ranges = ranges.collect::<Vec<_>>().join(", ");
+        match self.missing.len() {
+            0 => None,
+            1 => Some(format!(
+                "A run without the fault also has message {ranges}."
+            )),
+            _ => Some(format!(
+                "A run without the fault also has messages {ranges}."
+            )),
         }
     }
 
@@ -64,16 +106,18 @@ impl<'a> Diagram<'a> {
             .iter()
             .map(|name| format!("{name:width$}"))
             .collect();
-        let mut lines = vec![
-            "The messages of a run without faults:".into(),
-            format!("     {}", names.concat().trim_end()),
-        ];
-        let culprit = self.arrows.iter().position(|arrow| arrow.fault.is_some());
+        let title = if self.has_fault {
+            "The messages of a run with the fault:"
+        } else {
+            "The messages of a run without faults:"
+        };
+        let mut lines = vec![title.into(), format!("     {}", names.concat().trim_end())];
+        let culprit = self.arrows.iter().position(|arrow| arrow.is_struck);
         let first = culprit.unwrap_or(0).saturating_sub(MAX_ROWS / 2);
         let first = first.min(self.arrows.len().saturating_sub(MAX_ROWS));
         for arrow in self.arrows.iter().skip(first).take(MAX_ROWS) {
             let row = self.draw_row(arrow, width);
-            let mark = arrow.fault.as_ref().map(|fault| format!("  <== {fault}"));
+            let mark = arrow.mark.as_ref().map(|mark| format!("  <== {mark}"));
             lines.push(format!(
                 "{:3}  {row}  {}{}",
                 arrow.number,
@@ -87,6 +131,7 @@ impl<'a> Diagram<'a> {
                 self.arrows.len()
             ));
         }
+        lines.extend(self.describe_missing().map(|text| format!("     {text}")));
         lines
     }
 
@@ -107,9 +152,20 @@ impl<'a> Diagram<'a> {
             // From one replica to another.
             row[from] = '*';
         }
-        if arrow.fault.is_some() {
+        if arrow.is_struck {
             row[from.midpoint(to)] = 'X';
         }
         row.into_iter().collect()
+    }
+}
+
+fn write_mark(sweep: &Sweep, message: &Message, fate: Fate) -> Option<String> {
+    let fault = sweep.culprit?.fault;
+    let event = fault.describe(&message.client, &message.server);
+    match fate {
+        Fate::Passed => None,
+        Fate::Repeated => Some("repeated".into()),
+        Fate::Struck if fault == MessageFault::Hold => Some(event),
+        Fate::Struck => Some(format!("lost: {event}")),
     }
 }

@@ -1,6 +1,7 @@
 //! The track of the traffic. It has counts, and no payload.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use banquet_sdk::monitor::Protocol;
 use serde::{Deserialize, Serialize};
@@ -29,6 +30,21 @@ pub struct TrafficPeriod {
     /// Each member that has addressed a server outside of the cluster, with the port. Name servers do not count.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub outside: BTreeSet<(String, u16)>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stale_calls: Vec<StaleCall>,
+}
+
+/// A member has tried to connect to an address that `server` has left.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StaleCall {
+    pub client: String,
+    pub server: String,
+    /// The member that has the address now.
+    pub heir: Option<String>,
+    pub address: IpAddr,
+    pub port: u16,
+    /// The last reading that has shown such an attempt.
+    pub last_at: u64,
 }
 
 /// The packets in one direction. The counts are those of [`PacketCounts`](banquet_sdk::monitor::PacketCounts).

@@ -92,6 +92,27 @@ pub struct Sweep {
     pub gaps: Vec<String>,
     /// The point that has made it fail.
     pub culprit: Option<Point>,
+    /// The messages of a piece of work that this point has damaged. Empty if they were not recorded.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub story: Vec<Passage>,
+}
+
+/// A message in a run with a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passage {
+    /// The position in [`Sweep::messages`], from 0.
+    pub message: usize,
+    pub fate: Fate,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Fate {
+    Passed,
+    /// It has got the fault.
+    Struck,
+    /// It had arrived before.
+    Repeated,
 }
 
 /// Replicas have the name of their service.
@@ -100,6 +121,9 @@ pub struct Message {
     pub client: String,
     pub server: String,
     pub is_reply: bool,
+    /// Whether the id of the work was seen in it.
+    #[serde(default)]
+    pub has_id: bool,
     /// Such as "reply to COMMIT". It has only well-known words.
     pub label: String,
 }
@@ -259,18 +283,29 @@ impl Sweep {
         })
     }
 
+    /// The positions of the messages that the story lacks.
+    pub(crate) fn list_missing(&self) -> Vec<usize> {
+        let is_missing = |index: &usize| {
+            !self.story.is_empty() && self.story.iter().all(|own| own.message != *index)
+        };
+        (0..self.messages.len()).filter(is_missing).collect()
+    }
+
+    /// Such as "message 6 (db to app: reply to COMMIT)".
+    pub(crate) fn name_message(&self, position: usize) -> String {
+        let details = self.messages.get(position).map(|message| {
+            let (sender, receiver) = (message.sender(), message.receiver());
+            format!(" ({sender} to {receiver}: {})", message.label)
+        });
+        format!("message {}{}", position + 1, details.unwrap_or_default())
+    }
+
     /// A noun phrase, such as "a cut connection at message 6 (db to app: reply to COMMIT)".
     pub fn describe(&self, point: Point) -> String {
         let Some(message) = self.messages.get(point.message) else {
             return point.fault.word().into();
         };
-        format!(
-            "{} at message {} ({} to {}: {})",
-            point.fault.describe(&message.client, &message.server),
-            point.message + 1,
-            message.sender(),
-            message.receiver(),
-            message.label
-        )
+        let fault = point.fault.describe(&message.client, &message.server);
+        format!("{fault} at {}", self.name_message(point.message))
     }
 }

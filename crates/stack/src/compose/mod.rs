@@ -2,6 +2,7 @@
 //! starts them. Compose itself parses the files.
 
 mod cache;
+mod changes;
 mod copy;
 mod discovery;
 mod host_access;
@@ -16,6 +17,7 @@ mod release;
 mod storage;
 
 pub use cache::{hash_known_inputs, read_outline, unused_variables};
+pub use changes::Changes;
 pub use copy::CopyOptions;
 pub use discovery::read_env_file;
 pub use host_access::has_engine_socket;

@@ -1,9 +1,10 @@
 //! The annotations and the job summary of `kitchen explore`, in the words of its terminal.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use banquet_core::explore::Exploration;
+use banquet_core::explore::{Exploration, Finding};
+use banquet_sdk::Origin;
 use banquet_system::Secrets;
 
 use super::annotations::{SHOWN, command};
@@ -15,6 +16,7 @@ struct Notice {
     fails: bool,
     title: String,
     details: Vec<String>,
+    origin: Option<Origin>,
 }
 
 fn list_notices(results: &Exploration, program: &str) -> Vec<Notice> {
@@ -23,18 +25,30 @@ fn list_notices(results: &Exploration, program: &str) -> Vec<Notice> {
         fails: index < results.findings.len(),
         title: text::title(kind, finding),
         details: text::describe_finding(finding, program),
+        origin: find_origin(finding),
     });
     let error = results.error.iter().map(|failure| Notice {
         fails: true,
         title: failure.message.clone(),
         details: failure.hints.clone(),
+        origin: None,
     });
     let warnings = results.warnings.iter().map(|warning| Notice {
         fails: false,
         title: warning.to_string(),
         details: vec![warning.help.clone()],
+        origin: None,
     });
     findings.chain(error).chain(warnings).collect()
+}
+
+fn find_origin(finding: &Finding) -> Option<Origin> {
+    let place = finding.diagnosis.as_ref()?.place.as_ref()?;
+    Some(Origin {
+        file: PathBuf::from(&place.file).into(),
+        line: place.line,
+        column: 1,
+    })
 }
 
 /// One command for GitHub for each finding, error and warning.
@@ -46,7 +60,12 @@ pub fn annotations(results: &Exploration, program: &str, secrets: &Secrets) -> V
         let notices = notices.iter().filter(|notice| notice.fails == fails);
         for notice in notices.take(SHOWN) {
             let text = format!("{}\n{}", notice.title, notice.details.join("\n"));
-            commands.push(command(name, None, &title, secrets.mask(&text).lines()));
+            commands.push(command(
+                name,
+                notice.origin.as_ref(),
+                &title,
+                secrets.mask(&text).lines(),
+            ));
         }
     }
     commands

@@ -8,6 +8,7 @@ use banquet_core::explore::{
 use banquet_core::record;
 use banquet_core::run::EventKind;
 use banquet_core::timeline::traffic::FlowTotal;
+use banquet_core::timeline::work::Sweep;
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Subject, Verdict};
 use banquet_sdk::monitor::Protocol;
@@ -18,7 +19,7 @@ use super::markup::{Clock, Text, result_class, section, took};
 use super::observations::{Observations, Tracks};
 use super::{document, sequence, timeline, traffic};
 use crate::report::exploration::table::{self, Cell, Grade, Table};
-use crate::report::exploration::{delays, deployment};
+use crate::report::exploration::{delays, deployment, diagnosis};
 use crate::report::lines::text::capital;
 use crate::report::stored::replay::Replay;
 
@@ -48,6 +49,7 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                     @for (index, (kind, finding)) in table::group_findings(results).enumerate() {
                         (page.finding(kind, finding, index >= results.findings.len() || finding.severity() == Severity::Delay))
                     }
+                    @for finding in &results.gone { (page.finding(table::GONE, finding, true)) }
                     @match &results.upgrade {
                         Some(upgrade) => (section("table", "How to deploy", page.deployment(upgrade))),
                         None => (section("table", "What the cluster did under each fault", page.tables())),
@@ -55,9 +57,9 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                     @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
                     (section("map", "Map", page.map()))
                     @if !results.request.is_empty() {
-                        (section("request", "One piece of work", sequence::draw(&results.request, None)))
+                        (section("request", "One piece of work", sequence::draw(&Sweep { messages: results.request.clone(), ..Sweep::default() })))
                     }
-                    (section("gaps", "Not covered", bullets(table::list_gaps(results))))
+                    (section("gaps", "Not covered", bullets([table::list_gaps(results), diagnosis::list_gaps(results)].concat())))
                     (section("experiments", "All experiments", page.experiments()))
                     @for (index, subject) in page.verdict.subjects.iter().enumerate() {
                         @if results.experiments.iter().any(|it| it.subject.as_ref() == Some(&subject.name)) {
@@ -126,8 +128,14 @@ impl Page<'_> {
             article.failure.minor[is_minor] {
                 h3 { span.symptom { (Text(&capital(&finding.describe_symptom()))) "." } " " (Text(&finding.message)) }
                 p.where { (kind) " (rule " code { (Text(&finding.rule)) } "): " (table::describe_severity(finding)) "." }
+                dl.diagnosis {
+                    @for (label, lines) in diagnosis::list_parts(finding) {
+                        dt { (label) }
+                        dd { @for line in lines { div { (with_code(&line)) } } }
+                    }
+                }
                 @if !finding.work.is_empty() { (bullets(table::describe_work(finding))) }
-                @if let Some(sweep) = &finding.sweep { (sequence::draw(&sweep.messages, sweep.culprit)) }
+                @if let Some(sweep) = &finding.sweep { (sequence::draw(sweep)) }
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
                 @for hint in finding.hint.lines() { p.hint { (with_code(hint)) } }
                 p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }

@@ -7,7 +7,7 @@ use banquet_system::Secrets;
 
 use super::upgrade::conclusion::{draw_answers, find_lack_of_changes};
 use crate::event::{Cause, Failure};
-use crate::explore::model::{Exploration, Service, Severity, Stack, Trial};
+use crate::explore::model::{Exploration, Finding, Service, Severity, Stack, Trial};
 use crate::explore::rules::FAILS_OVER;
 use crate::explore::scenarios;
 use crate::matrix::{WarningCode, WeakPass};
@@ -42,6 +42,9 @@ impl Exploration {
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
         self.accepted.extend(other.accepted);
         self.unconfirmed.extend(other.unconfirmed);
+        self.gone.extend(other.gone);
+        self.not_retested.extend(other.not_retested);
+        self.forget_repeated();
         self.delays.extend(other.delays);
         self.experiments.extend(other.experiments);
         let gaps = &mut self.not_covered;
@@ -67,6 +70,17 @@ impl Exploration {
             self.warnings.extend(find_untried(&self));
         }
         self
+    }
+
+    /// An earlier finding that has shown again is neither gone nor open, whatever its reproducer did.
+    fn forget_repeated(&mut self) {
+        let known: Vec<Finding> = self.list_known().cloned().collect();
+        let is_open = |earlier: &Finding| {
+            let mut known = known.iter();
+            known.all(|own| !own.repeats(earlier) && own.reproducer != earlier.reproducer)
+        };
+        self.gone.retain(is_open);
+        self.not_retested.retain(is_open);
     }
 
     /// The services that have had a fault of their own.
@@ -99,6 +113,7 @@ pub(crate) fn conclude(
         });
     }
     classify_members(results);
+    results.forget_repeated();
     // The advice quotes the results.
     *results = serde_json::from_value(results.to_masked(secrets))?;
     draw_answers(results);
@@ -137,6 +152,13 @@ fn find_lack_of_results(results: &Exploration) -> Option<Failure> {
     } else if !gaps.not_run.is_empty() {
         let hint = "Raise `--budget`. It includes the first start of the cluster.";
         refuse("the budget ended before the first one", hint)
+    } else if results
+        .since
+        .as_ref()
+        .is_some_and(|since| since.changes.is_empty() || !since.left_out.is_empty())
+    {
+        // No experiment concerns a change, as if only a finished job has one.
+        None
     } else if let Some((name, obstacle)) = gaps.unsupported.first_key_value() {
         let hint = "\"Not covered\" has the reason for each fault.";
         refuse(&format!("`{name}` is not possible: {obstacle}"), hint)
@@ -205,7 +227,7 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
             .any(|own| own.variation != "idle")
         && !results.experiments.iter().any(|trial| trial.noticed);
     match find_untried(results) {
-        _ if results.error.is_some() => None,
+        _ if results.error.is_some() || results.map.services.is_empty() => None,
         untried if stack.check.is_none() => untried.filter(|_| stack.is_upgrade()).or(Some(warn(
             "only health checks and ports were asked. That proves little: they pass with lost data, dead connections and hanging requests",
             "Give a command that uses the whole system with `--check`, or a page with `--url`.",

@@ -1,18 +1,20 @@
 //! Makes a finding of a symptom. It says only what was measured.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::judge::to_seconds;
 use super::merge::{list_included, list_lost};
 use super::upgrade::judge::{HOLD_HINT, name_changed_service};
+use crate::explore::causes;
 use crate::explore::model::{
-    DIRECTORY, Delay, Effect, Evidence, Experiment, Finding, Observation, Severity, Stack, Survey,
-    hash,
+    DIRECTORY, Delay, Effect, Evidence, Experiment, Exploration, Finding, Observation, Response,
+    Severity, Stack, Survey, hash,
 };
 use crate::explore::rules::{Breach, Symptom};
 use crate::explore::scenarios::NEW_ADDRESS;
 use crate::news::Shapes;
-use crate::timeline::work::ProblemKind;
+use crate::timeline::work::{Piece, Problem};
 
 /// A file name must stay below the limits of file systems.
 const NAME_LENGTH: usize = 120;
@@ -23,6 +25,9 @@ pub(crate) struct Describer<'a> {
     pub survey: Survey,
     /// The lines that a healthy cluster prints.
     pub usual_lines: &'a Shapes,
+    pub results: &'a Exploration,
+    /// The paths of the user's code.
+    pub files: &'a [String],
 }
 
 impl Describer<'_> {
@@ -54,10 +59,7 @@ impl Describer<'_> {
         let quoted = news.quote_for_finding(&members);
         let error = breach.error.iter().map(|error| format!("check | {error}"));
         let (name, prelude) = name_with_earlier(experiment, earlier);
-        let advice = problem.map(|problem| match experiment.scenario.advice {
-            Some(advice) if problem.kind == ProblemKind::Lost => advice,
-            _ => problem.advice(),
-        });
+        let advice = problem.map(Problem::advice);
         let is_held = stage.is_some_and(|stage| !stage.controls.is_empty());
         let advice = advice.or(is_held.then_some(HOLD_HINT)).unwrap_or_default();
         let hint = self.find_missing_start(experiment, symptom);
@@ -74,7 +76,8 @@ impl Describer<'_> {
         let sweep = breach.sweep.as_ref().or(seen.trace.sweep());
         let mut evidence = self.gather_evidence(experiment, breach, seen);
         evidence.lines = news.last_shapes().iter().map(|shape| hash(shape)).collect();
-        Finding {
+        let mut finding = Finding {
+            reads: self.list_damaged_reads(&work),
             rule: rule.word.into(),
             symptom: Some(symptom.describe()),
             severity: Some(breach.severity),
@@ -83,16 +86,60 @@ impl Describer<'_> {
             message: format!("{}{prelude}", breach.message),
             hint: hint.unwrap_or(advice.into()),
             logs: error.chain(quoted).collect(),
-            accept: format!("{{rule: {}, member: {member}, fault: {fault}}}", rule.word),
             shown_by: [(experiment.name(), fault.into())].into(),
             causes,
             cumulative: !earlier.is_empty(),
             work,
             sweep: sweep.filter(|sweep| sweep.culprit.is_some()).cloned(),
             evidence,
-            members,
+            members: members.clone(),
             ..Finding::default()
+        };
+        // The run of a failure that still lasts has no timeline yet.
+        if !seen.trace.entries.is_empty() {
+            self.add_diagnosis(&mut finding, faults, symptom, seen);
         }
+        finding.identify(member);
+        finding
+    }
+
+    fn add_diagnosis(
+        &self,
+        finding: &mut Finding,
+        faults: &[Experiment],
+        symptom: &Symptom,
+        seen: &Observation,
+    ) {
+        let facts = self.gather_facts(faults, symptom, seen);
+        let (mut diagnosis, suspects) = causes::diagnose(&facts, self.files);
+        let took: Duration = seen.attempts.iter().map(|attempt| attempt.took).sum();
+        diagnosis.seconds = to_seconds(took.as_micros() as u64);
+        finding.diagnosis = Some(diagnosis);
+        finding.suspects = suspects;
+        let failed = seen
+            .attempts
+            .iter()
+            .filter(|own| own.response == Response::Fails);
+        finding.evidence.failed_cures = failed.map(|own| own.cure.to_string()).collect();
+        finding.evidence.cure = facts.find_cure().map(ToString::to_string);
+    }
+
+    /// Empty if there is only one read, and that has no name.
+    fn list_damaged_reads(&self, pieces: &[Piece]) -> Vec<String> {
+        let settings = &self.stack.settings;
+        if settings.read.len() < 2 && settings.read_names.is_empty() {
+            return Vec::new();
+        }
+        // A piece that is doubled may still be on its way to the other reads.
+        let shows_damage = |piece: &Piece, position: usize| {
+            let is_doubled = piece.counts.iter().any(|count| *count > 1);
+            let count = piece.counts.get(position);
+            count.is_some_and(|count| if is_doubled { *count > 1 } else { *count == 0 })
+        };
+        let positions = 0..settings.read.len();
+        let damaged = positions.filter(|own| pieces.iter().any(|piece| shows_damage(piece, *own)));
+        let names: BTreeSet<String> = damaged.map(|own| settings.name_read(own)).collect();
+        names.into_iter().collect()
     }
 
     fn gather_evidence(&self, fault: &Experiment, breach: &Breach, seen: &Observation) -> Evidence {
@@ -117,7 +164,7 @@ impl Describer<'_> {
             restarted: fault.restarted_services(),
             broken: broken.map(|service| service.name.clone()).collect(),
             errors: errors.into_iter().map(|shape| hash(shape)).collect(),
-            lines: BTreeSet::new(),
+            ..Evidence::default()
         }
     }
 
@@ -188,7 +235,7 @@ fn name_with_earlier(experiment: &Experiment, earlier: &[Experiment]) -> (String
 }
 
 /// A digest stands for what the name loses, so that one reproducer does not replace another.
-fn file_stem(experiment: &str) -> String {
+pub(crate) fn file_stem(experiment: &str) -> String {
     let is_kept = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
     let words = experiment.split(|letter| !is_kept(letter));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();

@@ -95,14 +95,15 @@ impl Finding {
 
     /// Whether the evidence shows that `new` is another symptom of this bug.
     pub(crate) fn explains(&self, new: &Self) -> bool {
-        if !self.is_near(new) || self.severity() < new.severity() {
+        let has_same_cause = self.has_cause_of(new);
+        if !(has_same_cause || self.is_near(new)) || self.severity() < new.severity() {
             return false;
         }
         if self.reproducer == new.reproducer {
             return true;
         }
         // Each stage of an upgrade answers a question of its own.
-        if UPGRADE_FAULTS.contains(&&*self.fault) {
+        if UPGRADE_FAULTS.contains(&&*self.fault) || self.differs_from(new) {
             return false;
         }
         let (own, other) = (&self.evidence, &new.evidence);
@@ -110,14 +111,14 @@ impl Finding {
         if own.kind.is_empty() || other.kind.is_empty() {
             return self.fault == new.fault;
         }
-        if self.has_damaged_work() {
+        if self.has_damaged_work() && !has_same_cause {
             return self.explains_work(new);
         }
         // A milder fault makes the better reproducer.
         if own.kind != other.kind && self.includes(new) && !new.includes(self) {
             return self.severity() > new.severity();
         }
-        if self.is_about_service() || self.severity() == Severity::Delay {
+        if has_same_cause || self.is_about_service() || self.severity() == Severity::Delay {
             return true;
         }
         if own.broken != other.broken {
@@ -175,6 +176,9 @@ impl Finding {
     pub(crate) fn covers(&self, new: &Self) -> bool {
         let own = &self.evidence;
         let other = &new.evidence;
+        if self.differs_from(new) {
+            return false;
+        }
         let is_harsher_form = new.includes(self) && own.is_distinct == other.is_distinct;
         if self.has_damaged_work() {
             let has_same_cause = match (self.find_culprit(), new.find_culprit()) {
@@ -222,10 +226,12 @@ impl Finding {
     /// Takes the experiments of a finding that it explains, and the item of `accept` that they need.
     pub(crate) fn add_experiments(&mut self, other: &Self) {
         self.shown_by.extend(other.shown_by.clone());
-        // The item of a group may name an innocent service.
-        let is_narrow = other.causes.is_subset(&self.causes);
-        let is_matched = self.rule == other.rule && self.fault == other.fault;
-        if is_narrow && !is_matched && !self.covers(other) && !self.accept.contains(&other.accept) {
+        // The item of a group may name an innocent service, and a suspicion has no diagnosis yet.
+        let is_narrow = other.causes.is_subset(&self.causes) && !other.is_open;
+        // A check that fails again under the same fault has only got a better diagnosis.
+        let is_matched = self.evidence.kind == other.evidence.kind && !self.has_damaged_work();
+        let is_needed = !is_matched && !self.has_cause_of(other) && !self.covers(other);
+        if is_narrow && is_needed && !self.accept.contains(&other.accept) {
             self.accept = format!("{}, {}", self.accept, other.accept);
         }
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::describe::to_delay;
 use super::judge::to_seconds;
 use crate::explore::model::{
-    Experiment, Exploration, Finding, Line, Severity, Stack, Trial, Update,
+    Experiment, Exploration, Finding, Line, Severity, Stack, Status, Trial, Update,
 };
 use crate::explore::rules::promises::is_enforced;
 use crate::explore::rules::{Symptom, are_related};
@@ -49,7 +49,10 @@ impl<'a> Register<'a> {
     pub fn take_notices(&mut self) -> Vec<Notice> {
         let results = &self.results;
         let unused = self.files.extract_if(.., |file| {
-            let mut all = results.list_known().chain(&results.unconfirmed);
+            let mut all = results
+                .list_known()
+                .chain(&results.unconfirmed)
+                .chain(&results.not_retested);
             all.all(|finding| finding.reproducer != *file)
         });
         self.notices.extend(unused.map(Notice::RemoveReproducer));
@@ -96,7 +99,8 @@ impl<'a> Register<'a> {
     pub fn add_unconfirmed(&mut self, finding: &Finding, lines: Vec<Line>) {
         self.withdraw(finding);
         let is_same = |known: &Finding| known.reproducer == finding.reproducer;
-        if !self.results.list_known().any(is_same) {
+        let earlier = &self.results.not_retested;
+        if !self.results.list_known().chain(earlier).any(is_same) {
             self.write_reproducer(finding, lines);
         }
         self.results.unconfirmed.push(finding.clone());
@@ -120,6 +124,24 @@ impl<'a> Register<'a> {
         finding.runs += 1;
         finding.failed_runs += usize::from(has_failed);
         Some(finding.clone())
+    }
+
+    /// Files a finding of an earlier run whose reproducer has failed again.
+    pub fn file_again(&mut self, finding: Finding) {
+        if self
+            .results
+            .list_known()
+            .any(|known| known.repeats(&finding))
+        {
+            return;
+        }
+        if self.stack.accepts(&finding) {
+            return self.results.accepted.push(finding);
+        }
+        self.show(Update::Found(finding.clone().into()));
+        let findings = &mut self.results.findings;
+        findings.push(finding);
+        findings.sort_by_key(|finding| Reverse(finding.severity()));
     }
 
     /// Returns whether a known finding explains `new`, and has taken its experiments.
@@ -165,7 +187,17 @@ impl<'a> Register<'a> {
             finding.absorb(other);
         }
         self.write_reproducer(&finding, lines);
+        let mut before = self
+            .results
+            .not_retested
+            .iter()
+            .chain(&self.results.gone)
+            .chain(&own);
+        if before.any(|other| other.status != Status::New && finding.repeats(other)) {
+            finding.status = Status::Known;
+        }
         if stack.accepts(&finding) {
+            finding.status = Status::Known;
             self.results.accepted.push(finding);
             return true;
         }

@@ -2,22 +2,24 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_sdk::Stream;
 use serde_json::json;
-use tokio::time::{Instant, interval, interval_at};
+use tokio::time::{Instant, interval, interval_at, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::capacity::{LoadMeter, SAMPLE_TIME};
 use super::journal::Journal;
 use super::workspace::plan_only_cluster;
 use crate::Session;
+use crate::config;
 use crate::event::{Cause, EventKind, Failure};
 use crate::explore::model::{
-    Job, JobEnd, Line, Machines, Observation, Output, Phase, Progress, Stack, Trace, Writes,
-    needs_memory_volumes, refuse, seconds,
+    Attempt, Job, JobEnd, Line, Machines, Observation, Output, Phase, Progress, Response, Stack,
+    Trace, Treatment, Writes, needs_memory_volumes, refuse, seconds,
 };
 use crate::matrix::WarningCode;
 use crate::plan::{Command, Item, Plan};
@@ -84,17 +86,71 @@ impl<'a> Lab<'a> {
     /// `setup` has the steps from new machines of `stack` to a working cluster.
     pub async fn perform(&self, stack: &Stack, setup: &[Line], job: Job) -> JobEnd {
         let end = self.try_job(stack, setup, &job).await;
-        self.progress.set(Progress::new(Instant::now()));
-        let token = self.journal.options.stop.soon.child_token();
-        match (end, self.cancellation.replace(token).is_cancelled()) {
+        match (end, self.end_job()) {
             (_, true) => JobEnd::Cancelled,
             (Ok(end), _) => end,
             (Err(failure), _) => JobEnd::Refused(failure),
         }
     }
 
+    /// Returns whether the job was cancelled.
+    fn end_job(&self) -> bool {
+        self.progress.set(Progress::new(Instant::now()));
+        let token = self.journal.options.stop.soon.child_token();
+        self.cancellation.replace(token).is_cancelled()
+    }
+
+    /// Tries a cure on the machines of the run `seen`, and adds the result to that.
+    pub async fn treat(
+        &self,
+        (stack, setup): (&Stack, &[Line]),
+        mut seen: Box<Observation>,
+        Treatment { cure, lines, limit }: Treatment,
+    ) -> JobEnd {
+        let (began, name) = (Instant::now(), format!("diagnose with {cure}"));
+        let mut run = pin!(self.run(&name, stack, Some(setup), &lines));
+        let result = match timeout(limit, &mut run).await {
+            Ok(result) => result,
+            Err(_) => {
+                self.cancel();
+                run.await
+            }
+        };
+        let (response, trace) = match (result, self.end_job()) {
+            (_, true) => (Response::Unfinished, Trace::default()),
+            (Err(_), _) => (Response::Refused, Trace::default()),
+            (Ok(later), _) => (later.trace.judge_cure(&cure), later.trace),
+        };
+        seen.attempts.push(Attempt {
+            took: began.elapsed(),
+            cure,
+            response,
+            trace,
+        });
+        JobEnd::Ran(seen)
+    }
+
+    /// The file has its own setup, and gets the verdict of `kitchen test`.
+    async fn replay(&self, stack: &Stack, path: &str) -> Result<Observation, Failure> {
+        let template = &self.journal.workspace.find_site(stack).template;
+        let session = template.open_file(path).map_err(explain_refusal)?;
+        let mut clusters = session.matrix().clusters.iter();
+        if !clusters.all(|cluster| cluster.name == stack.cluster.name) {
+            return Err(refuse("it is for another cluster"));
+        }
+        let plan = plan_only_cluster(&session, Command::Test, false).map_err(refuse)?;
+        if let Some(obstacle) = plan.tasks.iter().find_map(|task| task.obstacles.first()) {
+            return Err(refuse(&obstacle.message));
+        }
+        self.memory.take();
+        self.run_prepared(path, (session, plan, Trace::default()), false)
+            .await
+    }
+
     async fn try_job(&self, stack: &Stack, setup: &[Line], job: &Job) -> Result<JobEnd, Failure> {
-        if job.machines == Machines::Removed {
+        if let Some(path) = &job.reproducer {
+            return Ok(JobEnd::Ran(self.replay(stack, path).await?.into()));
+        } else if job.machines == Machines::Removed {
             // The end of the exploration tries again, and reports a failure.
             let _ = self.destroy().await;
         } else if job.machines == Machines::New {
@@ -168,12 +224,10 @@ impl<'a> Lab<'a> {
         let first_step = stack.inherited + earlier.count() + 1;
         let has_memory_volumes = self.has_memory_volumes.get() || needs_memory_volumes(lines);
         let template = &self.journal.workspace.find_site(stack).template;
-        let session = template.open(&steps, has_memory_volumes).map_err(|error| {
-            let first = error.problems.first();
-            let failure = refuse(first.map_or("", |problem| &problem.message));
-            failure.with_hints(first.and_then(|problem| problem.help.clone()))
-        })?;
-        let mut plan = plan_only_cluster(&session, Command::Test).map_err(refuse)?;
+        let session = template
+            .open(&steps, has_memory_volumes)
+            .map_err(explain_refusal)?;
+        let mut plan = plan_only_cluster(&session, Command::Test, true).map_err(refuse)?;
         for task in &mut plan.tasks {
             if let Some(obstacle) = task.obstacles.first() {
                 return Err(refuse(&obstacle.message).with_hints(&obstacle.hints));
@@ -219,7 +273,7 @@ impl<'a> Lab<'a> {
         let (workspace, stop) = (self.journal.workspace, &self.journal.options.stop.now);
         // It has the members of both releases.
         let session = workspace.find_site(workspace.stack.old()).session.clone();
-        let plan = plan_only_cluster(&session, Command::Destroy).map_err(refuse)?;
+        let plan = plan_only_cluster(&session, Command::Destroy, true).map_err(refuse)?;
         let test = (session, plan, Trace::default());
         let seen = self.execute("cleanup", (test, false), stop).await;
         let interruption = stop.is_cancelled().then(Failure::interrupted);
@@ -355,6 +409,9 @@ impl<'a> Lab<'a> {
                 if activity.passes.is_none_or(|passes| passes >= STEADY_PASSES) {
                     let worked_at = Instant::now();
                     self.progress.update(|own| Progress { worked_at, ..own });
+                } else if !trace.has_phases() {
+                    let phase = Phase::Recovery;
+                    self.progress.update(|own| Progress { phase, ..own });
                 }
             }
             // Its advice is for a step that the user has written.
@@ -371,6 +428,12 @@ impl<'a> Lab<'a> {
             _ => {}
         }
     }
+}
+
+fn explain_refusal(error: config::Error) -> Failure {
+    let first = error.problems.first();
+    let failure = refuse(first.map_or("", |problem| &problem.message));
+    failure.with_hints(first.and_then(|problem| problem.help.clone()))
 }
 
 impl Activity {

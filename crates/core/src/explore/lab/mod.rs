@@ -2,9 +2,12 @@
 //!
 //! The `workspace` opens the project, also at its `old_release`, and `tooling` reads how it is deployed. The `template`
 //! makes a kitchen file of a script, without its `secrets` if that is a reproducer. A `copy` runs it, and tells the
-//! `journal`, which has the `record`. `capacity` measures the load.
+//! `journal`, which has the `record`. `capacity` measures the load. `changes` compares the project with the release of
+//! `--since`, and `accepted` has the files of `kitchen accept`.
 
+pub(super) mod accepted;
 pub(super) mod capacity;
+mod changes;
 pub(super) mod copy;
 pub(super) mod journal;
 mod old_release;

@@ -15,11 +15,16 @@ pub(crate) struct OldRelease {
 }
 
 impl OldRelease {
-    pub fn find(words: &[String], root: &Path) -> Result<Self, Problem> {
+    pub fn open(words: &[String], root: &Path) -> Result<Self, Problem> {
         let earlier = list_exports(root);
         let release = find_release(words, root).map_err(Problem::from_error)?;
         let export = release.export.clone().filter(|own| !earlier.contains(own));
-        let old = Self { release, export };
+        Ok(Self { release, export })
+    }
+
+    /// Refuses one that equals the working tree.
+    pub fn find(words: &[String], root: &Path) -> Result<Self, Problem> {
+        let old = Self::open(words, root)?;
         let (release, new) = (&old.release, Release::working_tree(root));
         let reader = CodeReader::new(root, [release]);
         if !release.variables.is_empty() || !reader.list_differences(release, &new).is_empty() {

@@ -132,7 +132,17 @@ impl Template {
 
     /// Opens the project with a kitchen file that has these steps.
     pub fn open(&self, steps: &[Line], has_memory_volumes: bool) -> Result<Session, config::Error> {
-        self.write(UNFINISHED_FILE, &self.render(steps, has_memory_volumes))
+        self.open_text(&self.render(steps, has_memory_volumes))
+    }
+
+    /// Opens the project with a copy of a reproducer, so that `destroy` finds its machines after a crash.
+    pub fn open_file(&self, path: &str) -> Result<Session, config::Error> {
+        let text = std::fs::read_to_string(self.options.configuration.root.join(path));
+        self.open_text(&text.map_err(|error| Problem::error(error.to_string()))?)
+    }
+
+    fn open_text(&self, text: &str) -> Result<Session, config::Error> {
+        self.write(UNFINISHED_FILE, text)
             .map_err(|error| Problem::error(error.to_string()))?;
         let mut options = self.options.clone();
         options.configuration.project = Some(PathBuf::from(UNFINISHED_FILE));
@@ -237,7 +247,11 @@ fn list_commands<'a>(value: &'a Value, is_command: bool, commands: &mut Vec<&'a 
             .for_each(|item| list_commands(item, is_command, commands)),
         Value::Object(entries) => {
             for (key, inner) in entries {
-                list_commands(inner, COMMAND_KEYS.contains(&&**key), commands);
+                list_commands(
+                    inner,
+                    is_command || COMMAND_KEYS.contains(&&**key),
+                    commands,
+                );
             }
         }
         _ => {}
@@ -290,7 +304,12 @@ fn to_yaml_of_key(key: &str, value: &Value, quote_command: QuoteCommand<'_>) -> 
         }
         Value::Object(entries) => {
             let used = entries.iter().filter(|(_, inner)| !inner.is_null());
-            let pairs = used.map(|(key, inner)| format!("{}: {}", quote(key), write(key, inner)));
+            // The keys below `read` are names, and all of their values are commands.
+            let is_named = COMMAND_KEYS.contains(&key);
+            let pairs = used.map(|(name, inner)| {
+                let value = write(if is_named { key } else { name }, inner);
+                format!("{}: {value}", quote(name))
+            });
             format!("{{{}}}", Vec::from_iter(pairs).join(", "))
         }
         other => other.to_string(),

@@ -9,6 +9,8 @@ use banquet_system::{Gather, Secrets};
 use serde::Deserialize;
 use serde_json::json;
 
+use super::accepted::{Accepted, list_accepted};
+use super::changes::find_changes;
 use super::old_release::OldRelease;
 use super::template::{Template, UNFINISHED_FILE};
 use crate::config::{self, Problem, Report};
@@ -28,6 +30,8 @@ pub struct Workspace {
     pub(crate) site: Site,
     /// For an upgrade.
     old: Option<(Site, OldRelease)>,
+    /// The files of `kitchen accept`.
+    pub(crate) accepted: Vec<Accepted>,
     pub report: Report,
     /// The kitchen files and reports. A change of these is no change of the code for `--resume`.
     pub own_files: Vec<PathBuf>,
@@ -49,6 +53,20 @@ impl Workspace {
             let help = "Give both, as in `--write ./order --read ./list-orders`.";
             let problem = Problem::error("`write` and `read` need each other");
             return Err(problem.help(help).into());
+        }
+        let names = &settings.read_names;
+        if let Some(name) = names
+            .iter()
+            .find(|name| names.iter().filter(|own| own == name).count() > 1)
+        {
+            return Err(Problem::error(format!("two reads have the name `{name}`")).into());
+        }
+        if settings.since.is_some() && !settings.upgrade_from.is_empty() {
+            let problem =
+                Problem::error("`--since` chooses among the faults, and an upgrade has none");
+            return Err(problem
+                .help("Leave out `--since` or `upgrade_from`.")
+                .into());
         }
         let root = options.configuration.root.clone();
         let declared = project.map(|session| session.configuration().declared.clone());
@@ -76,9 +94,19 @@ impl Workspace {
         stack.old().check_names()?;
         let configuration = project.unwrap_or(&site.session).configuration();
         let sources = project.iter().flat_map(|own| &own.configuration().raw);
+        let own_files: Vec<PathBuf> = sources.map(|(own, _)| own.path.to_path_buf()).collect();
+        if let Some(word) = &stack.settings.since {
+            let compose = find_compose_project(&stack.cluster).map(|(_, project)| project);
+            stack.since = Some(find_changes(word, &stack, compose, &own_files)?);
+        }
+        // These can name members that are gone, so they follow the check of the names.
+        let stored = list_accepted(&root).map_err(|error| Problem::error(error.to_string()))?;
+        let entries = stored.iter().flat_map(Accepted::list_entries);
+        stack.settings.accept.extend(entries);
         Ok(Self {
             report: configuration.report.clone(),
-            own_files: sources.map(|(own, _)| own.path.to_path_buf()).collect(),
+            accepted: stored,
+            own_files,
             stack,
             site,
             old,
@@ -121,7 +149,7 @@ impl Workspace {
     /// # Errors
     /// The command cannot be planned for this cluster.
     pub fn plan(&self, command: Command) -> Result<Plan, plan::Error> {
-        plan_only_cluster(&self.site.session, command)
+        plan_only_cluster(&self.site.session, command, true)
     }
 
     pub fn root(&self) -> &Path {
@@ -161,7 +189,12 @@ impl Site {
     }
 }
 
-pub(crate) fn plan_only_cluster(session: &Session, command: Command) -> Result<Plan, plan::Error> {
+/// With `only_warns`, a weak pass or a member that goes down does not fail the run.
+pub(crate) fn plan_only_cluster(
+    session: &Session,
+    command: Command,
+    only_warns: bool,
+) -> Result<Plan, plan::Error> {
     let selection = crate::matrix::Selection {
         clusters: session.matrix().clusters.clone(),
         ..Default::default()
@@ -170,7 +203,7 @@ pub(crate) fn plan_only_cluster(session: &Session, command: Command) -> Result<P
         destroy: plan::DestroyPolicy::Never,
         reuse: Some(false),
         no_gate: true,
-        only_warns: true,
+        only_warns,
         ..plan::Options::default()
     };
     session.plan(&selection, command, &options)

@@ -161,8 +161,6 @@ pub(crate) struct Scenario {
     /// Whether its steps replace machines, which then lack what the commands of the setup have written.
     pub replaces_machines: bool,
     pub writers: Writers,
-    /// The hint of a finding of lost work, if the scenario suggests its cause.
-    pub advice: Option<&'static str>,
 }
 
 impl Scenario {
@@ -195,7 +193,6 @@ impl Scenario {
         fills_volumes: false,
         replaces_machines: false,
         writers: Writers::Throughout,
-        advice: None,
     };
 
     pub(crate) fn is_of_link(&self) -> bool {
@@ -490,6 +487,13 @@ impl Rounds {
     /// The position of the fault at which the run has ended.
     pub fn find_last(&self, trace: &Trace) -> usize {
         trace.last_round().min(self.experiments.len() - 1)
+    }
+
+    /// The faults that have led to the end of the run.
+    pub fn list_needed(&self, trace: &Trace) -> &[Experiment] {
+        let last = self.find_last(trace);
+        let first = if self.are_alternatives { last } else { 0 };
+        &self.experiments[first..=last]
     }
 
     pub fn once(experiment: &Experiment) -> Self {

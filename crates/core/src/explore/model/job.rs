@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::diagnosis::Attempt;
 use super::output::Output;
 use super::script::{Line, Phase};
 use super::trace::Trace;
@@ -15,6 +16,8 @@ pub(crate) struct Job {
     pub machines: Machines,
     /// They follow the setup.
     pub lines: Vec<Line>,
+    /// The file of an earlier run that stands for the setup and the lines.
+    pub reproducer: Option<String>,
     /// Whether its steps share what they learn, and leave damaged work to the search. A reproducer stands alone.
     pub is_search: bool,
     /// A port that has closed by itself gets this time to open again.
@@ -79,6 +82,8 @@ pub(crate) struct Observation {
     pub fault_began: Option<Instant>,
     pub ended: Instant,
     pub writes: Writes,
+    /// The cures that were tried after its failure.
+    pub attempts: Vec<Attempt>,
 }
 
 impl Observation {
@@ -92,6 +97,7 @@ impl Observation {
             fault_began: None,
             ended: now,
             writes: Writes::default(),
+            attempts: Vec::new(),
         }
     }
 

@@ -2,10 +2,13 @@
 //!
 //! The `stack` and its `settings` say what is explored, and the `topology` learns its map. A `survey` of the map gives
 //! each `target`, and the `request` rates them. An `experiment` is a scenario on its targets, or a `stage` of an upgrade.
-//! Its `steps` form a `script`, which runs as a `job` and leaves a `trace` and `output`. The `results` have the `advice`.
+//! Its `steps` form a `script`, which runs as a `job` and leaves a `trace` and `output`. The `results` have the `advice`,
+//! and each finding has a `diagnosis` and an `identity`.
 
 mod advice;
+mod diagnosis;
 mod experiment;
+mod identity;
 mod job;
 mod output;
 mod request;
@@ -22,21 +25,24 @@ mod trace;
 
 pub use advice::{Advice, Way};
 pub(super) use advice::{ComposeCall, Tooling};
+pub(super) use diagnosis::{Attempt, Cure, Response, Treatment, UNKNOWN};
+pub use diagnosis::{Diagnosis, Place};
 pub(super) use experiment::{
     Effect, Experiment, FAILOVER, Form, Hazard, Rounds, Scenario, Timing, Writers, split,
 };
+pub(super) use identity::Identity;
 pub(super) use job::{Job, JobEnd, Machines, Observation, Progress, Writes};
 pub(super) use output::Output;
 pub(super) use request::Request;
-pub(super) use results::{DIRECTORY, Evidence, hash, refuse};
+pub(super) use results::{ACCEPTED_DIRECTORY, DIRECTORY, Edge, Evidence, hash, refuse};
 pub use results::{
-    Delay, Exploration, Finding, NotCovered, Order, Service, ServiceMap, Severity, Trial, Update,
-    Upgrade,
+    Delay, Exploration, Finding, NotCovered, Order, Service, ServiceMap, Severity, Since, Status,
+    Trial, Update, Upgrade,
 };
 pub(super) use script::{
     Block, FILL_VOLUMES, Line, Phase, Script, needs_memory_volumes, with_keys, write_one_or_list,
 };
-pub(super) use settings::{Acceptance, RuleChange};
+pub(super) use settings::RuleChange;
 pub use settings::{Concurrency, Settings};
 pub(super) use stack::{EQUAL_HELP, Stack};
 pub(super) use stage::{

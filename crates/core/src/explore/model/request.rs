@@ -88,6 +88,7 @@ mod tests {
             client: client.into(),
             server: server.into(),
             is_reply: false,
+            has_id: true,
             label: String::new(),
         })
     }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::advice::{Advice, Tooling};
+use super::diagnosis::{Diagnosis, UNKNOWN};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Replicas, WeakPass};
 use crate::state::Format;
@@ -18,8 +19,10 @@ use crate::verdict::text::count_of;
 
 /// The directory of the reproducers, relative to the project.
 pub(crate) const DIRECTORY: &str = ".kitchen/explore";
+/// The directory of `kitchen accept`, which the user commits.
+pub(crate) const ACCEPTED_DIRECTORY: &str = "kitchen-findings";
 /// The keys of the results below which a secret can stand.
-const TEXT_KEYS: &str = "message hint hints help logs doubt story undecided symptoms omissions unsupported skipped own_command program";
+const TEXT_KEYS: &str = "message hint hints help logs doubt story undecided symptoms omissions unsupported skipped own_command program explanation evidence release";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Exploration {
@@ -31,6 +34,14 @@ pub struct Exploration {
     pub findings: Vec<Finding>,
     pub accepted: Vec<Finding>,
     pub unconfirmed: Vec<Finding>,
+    /// Those of earlier runs whose reproducers have passed.
+    #[serde(default)]
+    pub gone: Vec<Finding>,
+    /// Those of earlier runs that are neither found again nor gone.
+    #[serde(default)]
+    pub not_retested: Vec<Finding>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<Since>,
     /// Each failure that ended by itself, also if it is a finding.
     #[serde(default)]
     pub delays: Vec<Delay>,
@@ -66,8 +77,47 @@ pub enum Severity {
     Damage,
 }
 
+/// What `--since` has compared, and what it has left out.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Since {
+    /// As the user gave it.
+    pub release: String,
+    /// What differs, by service or suite.
+    pub changes: BTreeMap<String, Vec<String>>,
+    /// The changed files that no service uses.
+    pub unused_files: Vec<String>,
+    pub unchanged: Vec<String>,
+    /// The experiments that concern no change.
+    pub left_out: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    #[default]
+    New,
+    /// It is accepted, or an earlier run has found it.
+    Known,
+    Gone,
+}
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Finding {
+    /// The same in each run that finds this bug. Earlier releases did not store it.
+    #[serde(default)]
+    pub id: String,
+    #[serde(default)]
+    pub status: Status,
+    /// The services that may have the bug, the most likely first.
+    #[serde(default)]
+    pub suspects: Vec<String>,
+    /// `None` while the failure still lasts, and in the results of earlier releases.
+    #[serde(default)]
+    pub diagnosis: Option<Diagnosis>,
+    /// The names of the reads that show the damage, if there are several or they have names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reads: Vec<String>,
     pub rule: String,
     /// Such as "loses 19 writes". Earlier releases did not store it, so ask [`Self::describe_symptom`].
     #[serde(default)]
@@ -134,6 +184,9 @@ pub(crate) struct Evidence {
     pub errors: BTreeSet<u32>,
     /// The last new lines of the members.
     pub lines: BTreeSet<u32>,
+    /// The cure that has ended the damage, and those that have not.
+    pub cure: Option<String>,
+    pub failed_cures: BTreeSet<String>,
 }
 
 /// A broken rule whose failure ended by itself.
@@ -405,6 +458,7 @@ impl NotCovered {
 pub enum Update {
     Phase(String),
     Note(String),
+    Compared(Since),
     Mapped(ServiceMap),
     /// With the number of experiments that have run, and of all.
     Tried(Box<Trial>, usize, usize),
@@ -418,6 +472,11 @@ impl Finding {
     /// Whether `read` has shown work that is lost, doubled or half done. That fails the run even if it does not repeat.
     pub(crate) fn has_damaged_work(&self) -> bool {
         !self.work.is_empty()
+    }
+
+    /// Its diagnosis, unless the cause is unknown.
+    pub fn find_cause(&self) -> Option<&Diagnosis> {
+        self.diagnosis.as_ref().filter(|own| own.cause != UNKNOWN)
     }
 
     /// `None` if the reproducer has not run.

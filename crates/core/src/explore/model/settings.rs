@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::identity::{Identity, is_plain_name};
 use super::results::Severity;
 use crate::config::Place;
 use crate::matrix::Replicas;
@@ -24,10 +25,14 @@ pub struct Settings {
     pub check: Option<String>,
     pub url: Option<String>,
     pub write: Option<String>,
-    pub read: Vec<String>,
+    pub(crate) read: Vec<String>,
+    /// One for each of the reads, or none.
+    pub(crate) read_names: Vec<String>,
     pub from: Option<String>,
     pub upgrade_from: Vec<String>,
     pub upgrade_command: Option<String>,
+    /// Only what differs from this release is explored.
+    pub since: Option<String>,
     pub check_timeout: Option<Duration>,
     pub budget: Option<Duration>,
     pub fail_fast: bool,
@@ -46,19 +51,39 @@ pub struct Settings {
     pub(crate) rules: Vec<RuleChange>,
     /// Whether each rule of an upgrade is on, if the file says so.
     pub(crate) promises: BTreeMap<&'static str, bool>,
-    pub(crate) accept: Vec<Acceptance>,
+    pub(crate) accept: Vec<Identity>,
     /// Where the file has each word that can name a member.
     pub(crate) places: BTreeMap<String, Place>,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Acceptance {
-    pub rule: &'static str,
-    pub member: String,
-    pub fault: Option<&'static str>,
-}
-
 impl Settings {
+    /// Each of `reads` is a command, or `NAME: COMMAND`.
+    pub fn set_reads(&mut self, reads: &[String]) {
+        fn split(text: &str) -> Option<(&str, &str)> {
+            let (name, command) = text.split_once(": ")?;
+            is_plain_name(name).then_some((name, command))
+        }
+        let commands = reads
+            .iter()
+            .map(|text| split(text).map_or(&**text, |own| own.1));
+        self.read = commands.map(String::from).collect();
+        self.read_names.clear();
+        if reads.iter().any(|text| split(text).is_some()) {
+            let name = |(position, text): (usize, &String)| match split(text) {
+                Some((name, _)) => name.into(),
+                None => self.name_read(position),
+            };
+            self.read_names = reads.iter().enumerate().map(name).collect();
+        }
+    }
+
+    /// A command with arguments can have secrets, so its number stands for it.
+    pub(crate) fn name_read(&self, position: usize) -> String {
+        let command = self.read.get(position).filter(|text| is_plain_name(text));
+        let name = self.read_names.get(position).or(command).cloned();
+        name.unwrap_or_else(|| format!("read-{}", position + 1))
+    }
+
     pub(crate) fn seed(&self) -> u32 {
         self.seed.unwrap_or(1)
     }

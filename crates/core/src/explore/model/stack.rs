@@ -9,7 +9,7 @@ use banquet_system::os;
 use banquet_system::os::ports::is_privileged;
 use serde_json::{Value, json};
 
-use super::results::Finding;
+use super::results::Since;
 use super::script::write_one_or_list;
 use super::settings::Settings;
 use crate::config::{self, Problem, Problems};
@@ -39,6 +39,7 @@ pub(crate) struct Stack {
     pub release: Option<Release>,
     /// For an upgrade: the same cluster at that release.
     pub old: Option<Box<Self>>,
+    pub since: Option<Since>,
 }
 
 impl Stack {
@@ -59,6 +60,7 @@ impl Stack {
             added_verifies: Vec::new(),
             foreign_members: Vec::new(),
             old: None,
+            since: None,
             settings,
             cluster,
             outline,
@@ -87,7 +89,12 @@ impl Stack {
     /// One writer spans an upgrade, so the commands are always those of the working tree.
     fn describe_work(&self) -> Option<Value> {
         let write = self.portable(self.settings.write.as_ref()?);
-        let read = write_one_or_list(&self.list_reads());
+        let (names, commands) = (&self.settings.read_names, self.list_reads());
+        let read = if names.is_empty() {
+            write_one_or_list(&commands)
+        } else {
+            names.iter().zip(commands).collect()
+        };
         Some(json!({"write": write, "read": read, "from": self.settings.from}))
     }
 
@@ -133,7 +140,10 @@ impl Stack {
         let members = self.cluster.members.iter();
         let members = members.filter(|member| self.takes_part(member));
         let suites: Vec<&str> = members.map(|member| member.suite.as_str()).collect();
-        let accepted = settings.accept.iter().map(|known| &known.member);
+        let accepted = settings.accept.iter();
+        let accepted = accepted.flat_map(|known| [&known.member, &known.suspect, &known.peer]);
+        // The map joins the names of replicas that have no common one.
+        let accepted = accepted.flatten().filter(|name| !name.contains('+'));
         let groups = settings
             .only
             .iter()
@@ -211,14 +221,17 @@ impl Stack {
         })
     }
 
-    /// Whether an entry of `accept` fits `finding`.
-    pub(crate) fn accepts(&self, finding: &Finding) -> bool {
-        self.settings.accept.iter().any(|known| {
-            let mut members = finding.members.iter();
-            known.rule == finding.rule
-                && known.fault.is_none_or(|fault| fault == finding.fault)
-                && members.any(|member| self.is_named(member, &known.member))
-        })
+    /// Whether `--since` has found a change of `member`. Without that option, all count as changed.
+    pub(crate) fn has_changed(&self, member: &str) -> bool {
+        let name = self.name_service(member);
+        let since = self.since.as_ref();
+        since.is_none_or(|since| since.changes.contains_key(name))
+    }
+
+    /// The Compose service of `member`, or else its own name.
+    pub(crate) fn name_service<'a>(&'a self, member: &'a str) -> &'a str {
+        let service = self.outline.service_of(member);
+        service.map_or(member, |service| &service.name)
     }
 
     /// Whether the steps of the file have commands that `recreate` does not repeat.

@@ -16,6 +16,7 @@ pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
 pub(super) use returns::{RETURNS, list_crashed};
 pub(super) use rule::{Breach, Case, Purpose, Rule, Symptom, describe_event};
+pub(super) use stops::STOPS;
 pub(super) use work::{KEEPS, ONCE};
 
 pub(super) static ALL: &[&Rule] = &[

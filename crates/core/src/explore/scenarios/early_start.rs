@@ -7,6 +7,8 @@ use crate::explore::model::{
     Effect, Experiment, Form, Hazard, Scenario, Script, Steps, Survey, Timing,
 };
 
+pub(crate) const START_ORDER: Hazard = Hazard::Own("start order");
+
 pub(crate) static EARLY_START: Scenario = Scenario {
     fault: "early-start",
     title: "client starts first",
@@ -18,7 +20,7 @@ pub(crate) static EARLY_START: Scenario = Scenario {
     // The time in which a program that has started can give up.
     length: Duration::from_secs(5),
     timing: Timing::AfterStart,
-    hazards: &[Hazard::Own("start order")],
+    hazards: &[START_ORDER],
     forms: &[Form::Long],
     spare_forms: &[Form::Idle],
     milder: |cast| vec![RESTART.on(&cast.other), RESTART.on(&cast.target)],

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::early_start::START_ORDER;
 use super::kill::KILL;
-use crate::explore::model::{Form, Hazard, Scenario};
+use crate::explore::model::{Form, Scenario};
 
 pub(crate) static HOST_CRASH: Scenario = Scenario {
     fault: "kill",
@@ -13,7 +14,7 @@ pub(crate) static HOST_CRASH: Scenario = Scenario {
     group: |survey| Some((survey.all_services()?, Form::Plain)),
     steps: KILL.steps,
     cost: Duration::from_secs(8),
-    hazards: &[Hazard::Own("start order")],
+    hazards: &[START_ORDER],
     worth: 0.05,
     milder: KILL.milder,
     ..Scenario::BASE

@@ -24,9 +24,12 @@ pub(super) mod upgrade;
 mod waiting_work;
 mod while_starting;
 
+pub(super) use early_start::START_ORDER;
+pub(super) use kill::KILL;
 pub(super) use new_address::NEW_ADDRESS;
 pub(super) use recreate::RECREATE;
 pub(super) use restart::RESTART;
+pub(super) use silent_kill::SILENT_KILL;
 pub(super) use sweep::SWEEP_CUT;
 
 use crate::explore::model::{Effect, FAILOVER, Scenario};

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::early_start::START_ORDER;
 use super::kill::KILL;
 use super::pause::PAUSE;
 use crate::explore::model::{Cast, Effect, Experiment, Hazard, Scenario, Script, Survey};
@@ -12,7 +13,7 @@ pub(crate) static KILL_BOTH: Scenario = Scenario {
     casts: Survey::related_pairs,
     steps: |Experiment { cast, .. }, _| with_kill(cast, "kill", "start"),
     // They come back in any order.
-    hazards: &[TWO_FAULTS, Hazard::Own("start order")],
+    hazards: &[TWO_FAULTS, START_ORDER],
     milder: |cast| vec![KILL.on(&cast.target), KILL.on(&cast.other)],
     ..PAIR
 };

@@ -48,7 +48,6 @@ const WAITING_WORK: Scenario = Scenario {
     chance: |request, cast| request.rate_queue(cast),
     is_exact: true,
     writers: Writers::Burst(Duration::from_secs(2)),
-    advice: Some("A queue must write each job to a named volume before it acknowledges the job."),
     ..Scenario::BASE
 };
 

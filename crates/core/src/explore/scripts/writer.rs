@@ -87,21 +87,24 @@ impl<'a> Writer<'a> {
     pub fn setup(&self) -> Vec<Line> {
         let stack = self.stack;
         let mut lines: Vec<Line> = self.wait_for_first_start().into_iter().collect();
-        if let Some(command) = &stack.settings.prepare {
-            let from = stack.settings.from.as_ref();
-            let step = json!({
-                "step": from.map_or("run".into(), |member| format!("exec {member}")),
-                "command": stack.portable(command),
-                "release": stack.release_of(command),
-                "timeout": "10m",
-            });
-            lines.push(Phase::Prepare.line(step));
-        }
+        lines.extend(self.write_prepare().map(|step| Phase::Prepare.line(step)));
         for suite in &stack.added_verifies {
             lines.push(Phase::Setup.line(json!(format!("verify {suite}"))));
         }
         lines.extend(self.first_checks());
         lines
+    }
+
+    pub(super) fn write_prepare(&self) -> Option<Value> {
+        let stack = self.stack;
+        let command = stack.settings.prepare.as_ref()?;
+        let from = stack.settings.from.as_ref();
+        Some(json!({
+            "step": from.map_or("run".into(), |member| format!("exec {member}")),
+            "command": stack.portable(command),
+            "release": stack.release_of(command),
+            "timeout": "10m",
+        }))
     }
 
     /// A check waits by itself, but `prepare` may not.
@@ -332,7 +335,7 @@ impl<'a> Writer<'a> {
                 }
             }
         }
-        if !keys["read"].is_array() {
+        if settings.read.len() < 2 {
             keys["agrees"] = Value::Null;
         }
         keys[RECOVERS.key] = seconds(window).into();

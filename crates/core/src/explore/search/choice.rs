@@ -45,7 +45,8 @@ impl Search<'_> {
             .or_else(|| self.choose_audit(now, false))
             .or_else(|| self.choose_test(has_room, is_parallel));
         if job.is_none() && has_room && self.copies.iter().any(CopyState::is_idle) {
-            job = (self.choose_experiment(now))
+            job = (self.choose_replay(now))
+                .or_else(|| self.choose_experiment(now))
                 .or_else(|| self.choose_test(true, true))
                 .or_else(|| self.choose_audit(now, true))
                 .or_else(|| self.choose_spare());
@@ -96,6 +97,7 @@ impl Search<'_> {
             Task::Try(experiment) if copy.fits(experiment) => Machines::Same,
             Task::Audit | Task::Recheck => Machines::Same,
             Task::Remove => Machines::Removed,
+            Task::Replay(_) => Machines::New,
             _ if is_reusable => Machines::Same,
             _ => Machines::New,
         };
@@ -105,6 +107,10 @@ impl Search<'_> {
         let job = Job {
             is_search: matches!(task, Task::Try(_) | Task::Audit),
             port_wait: settings.is_on(&RETURNS).then_some(port_wait),
+            reproducer: match &task {
+                Task::Replay(path) => Some(path.clone()),
+                _ => None,
+            },
             name: name.into(),
             machines,
             lines,

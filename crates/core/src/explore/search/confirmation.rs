@@ -273,8 +273,8 @@ impl Search<'_> {
         }
         faults[round] = last.clone();
         let needed = match round {
-            _ if round > 0 && !rounds.are_alternatives => &faults[..],
-            _ => &faults[round..=round],
+            _ if round > 0 && !rounds.are_alternatives => &rounds.experiments[..],
+            _ => rounds.list_needed(&seen.trace),
         };
         let mut finding = self.describer().describe(needed, symptom, seen);
         let suspicion = &self.inquiries[index].suspicion;

@@ -36,6 +36,8 @@ pub(super) enum Task {
     Recheck,
     /// It gets more writes without a fault than the `read` at this position has shown lines.
     FillPage(usize, usize),
+    /// It runs the reproducer with this path.
+    Replay(String),
     Renew,
     Remove,
 }

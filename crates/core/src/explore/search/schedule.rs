@@ -105,7 +105,7 @@ impl Search<'_> {
 
     pub(super) fn list_faults(&self) -> Vec<Experiment> {
         let mut list = self.list_possible_faults();
-        list.retain(|fault| self.is_selected(fault));
+        list.retain(|fault| self.is_selected(fault) && self.concerns_change(fault));
         list
     }
 
@@ -137,6 +137,28 @@ impl Search<'_> {
         let mut names = HashSet::new();
         list.retain(|fault| is_wanted(self.stack, fault) && names.insert(fault.name()));
         list
+    }
+
+    /// Whether it hits a service that `--since` has found changed, or a link of one. The loss of a server is a fault
+    /// for its clients too, but its disks are its own affair.
+    pub(super) fn concerns_change(&self, experiment: &Experiment) -> bool {
+        let has_changed = |member: &String| self.stack.has_changed(member);
+        if experiment.cast.members().any(has_changed) {
+            return true;
+        }
+        let (scenario, map) = (experiment.scenario, &self.results().map);
+        let mut clients = map
+            .services
+            .iter()
+            .filter(|own| own.members.iter().any(has_changed));
+        let uses_target = |client: &str| {
+            let mut servers = map.servers_of(client);
+            // Without measured links, any service may be its server.
+            map.edges.is_empty()
+                || servers.any(|server| experiment.cast.services().any(|own| own == server))
+        };
+        !(scenario.is_of_link() || scenario.replaces_machines || scenario.fills_volumes)
+            && clients.any(|client| uses_target(&client.name))
     }
 
     /// Whether `--experiment` allows it.

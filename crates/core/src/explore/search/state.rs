@@ -30,6 +30,8 @@ pub(crate) struct Baseline<'a> {
     pub usual_lines: Shapes,
     /// The lines of each `--read` on new machines.
     pub first_lengths: Vec<usize>,
+    /// The paths of the user's code.
+    pub files: Vec<String>,
 }
 
 impl<'a> Baseline<'a> {
@@ -39,6 +41,7 @@ impl<'a> Baseline<'a> {
             topology: Topology::default(),
             usual_lines: Shapes::new(),
             first_lengths: Vec::new(),
+            files: Vec::new(),
         }
     }
 }
@@ -50,6 +53,7 @@ pub(crate) struct Search<'a> {
     pub register: Register<'a>,
     pub(super) topology: Topology,
     usual_lines: Shapes,
+    files: Vec<String>,
     /// The end of the budget.
     pub(super) deadline: Instant,
     /// The number of this part, from 1, and the number of parts.
@@ -63,6 +67,8 @@ pub(crate) struct Search<'a> {
     pub(super) inquiries: Vec<Inquiry>,
     /// The experiments that have had no result once.
     pub(super) repeated: HashSet<String>,
+    /// The reproducers of earlier runs that have got a copy.
+    pub(super) replayed: HashSet<String>,
     /// Each rule and service whose worst result is known.
     pub(super) settled: HashSet<(&'static str, String)>,
     pub(super) first_lengths: Vec<usize>,
@@ -95,6 +101,8 @@ impl<'a> Search<'a> {
             is_saturated: false,
             inquiries: Vec::new(),
             repeated: HashSet::new(),
+            replayed: HashSet::new(),
+            files: baseline.files,
             settled: HashSet::new(),
             first_lengths: baseline.first_lengths,
             pages: BTreeMap::new(),
@@ -133,6 +141,8 @@ impl<'a> Search<'a> {
             stack: self.stack,
             survey: self.survey(),
             usual_lines: &self.usual_lines,
+            results: self.results(),
+            files: &self.files,
         }
     }
 

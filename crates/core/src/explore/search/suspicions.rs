@@ -146,6 +146,11 @@ impl Search<'_> {
         if is_fact || (is_accepted && origin.is_none()) {
             let reproducer = finding.reproducer.clone();
             if !self.register.file(finding, lines, inquiry.filed.as_ref()) || is_accepted {
+                if is_accepted && inquiry.is_shown {
+                    let name = inquiry.suspicion.experiment.name();
+                    self.register
+                        .note(format!("No longer suspected: {name}. It is accepted."));
+                }
                 return;
             }
             inquiry.filed = Some(reproducer);
@@ -205,8 +210,9 @@ impl Search<'_> {
     fn settle(&mut self, experiment: &Experiment, symptom: &Symptom) {
         let rule = symptom.rule;
         let mut accepted = self.stack.settings.accept.iter();
-        let depends_on_fault =
-            accepted.any(|known| known.rule == rule.word && known.fault.is_some());
+        let depends_on_fault = accepted.any(|known| {
+            known.rule == rule.word && (known.fault.is_some() || known.cause.is_some())
+        });
         // The loss of one replica does not show the time that a request can hang.
         let is_measured = rule.worst == Severity::Damage || !experiment.takes_one_replica();
         let is_worst = rule.is_about_service && symptom.breach.severity == rule.worst;

@@ -35,6 +35,7 @@ impl Search<'_> {
         self.update_copy(number, &task, &end);
         match (task, end) {
             (Task::Confirm, end) => self.finish_test(number, end),
+            (Task::Replay(path), end) => self.finish_replay(&path, end),
             (Task::Try(own), JobEnd::Ran(seen)) => self.finish_trial(number, *own, &seen.into())?,
             (Task::Try(own), JobEnd::Refused(failure)) => self.add_unsupported(&own, failure)?,
             (Task::Try(own), JobEnd::NotSetUp(error)) => self.finish_setup(number, &own, error)?,
@@ -56,7 +57,12 @@ impl Search<'_> {
     /// Lists the experiments that did not run, and the services that only those would have hit.
     pub fn into_results(self) -> Exploration {
         let mut open = self.list_open();
+        let mut left_out = self.list_possible_faults();
+        left_out.retain(|fault| !self.concerns_change(fault));
         let mut results = self.register.results;
+        if let Some(since) = &mut results.since {
+            since.left_out = left_out.iter().map(Experiment::name).collect();
+        }
         results.not_covered.not_run = open.iter().map(Experiment::name).collect();
         open.retain(|next| next.stage.is_none() && !next.scenario.is_of_link());
         let services = open.iter().flat_map(|next| next.cast.services());

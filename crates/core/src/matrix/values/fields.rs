@@ -301,6 +301,22 @@ impl<'a, 'p> Fields<'a, 'p> {
         }
     }
 
+    /// One command, a list of them, or a map by their names. Returns the names, if there are any, and the commands.
+    pub fn named_commands(&mut self, key: &'static str) -> (Vec<String>, Vec<String>) {
+        let Some(map) = self.take(key).and_then(Node::as_map) else {
+            let mut commands = self.texts(key).unwrap_or_default();
+            commands.retain(|command| !command.trim().is_empty());
+            return (Vec::new(), commands);
+        };
+        let named = map.iter().filter_map(|(name, entry)| {
+            match entry.node.as_str().filter(|text| !text.trim().is_empty()) {
+                Some(command) => Some((name.clone(), command.to_owned())),
+                None => self.wrong(name, &entry.node, "a command"),
+            }
+        });
+        named.unzip()
+    }
+
     /// A map inside of this one.
     pub fn inner(&mut self, key: &'static str) -> Option<Fields<'a, '_>> {
         let node = self.take(key)?;

@@ -210,11 +210,8 @@ fn assign_addresses(
                 .and_then(|it| it.parse::<std::net::IpAddr>().ok()),
         );
     }
-    for address in addresses {
-        tracks
-            .traffic
-            .assign_address(address, &member.instance.name);
-    }
+    let name = &member.instance.name;
+    tracks.traffic.addresses.assign(name, &addresses);
 }
 
 fn count_traffic(

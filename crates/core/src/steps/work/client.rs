@@ -57,6 +57,7 @@ pub(crate) struct Client<'a> {
 impl<'a> Client<'a> {
     pub async fn open(cx: StepContext<'a>, contract: &'a Contract) -> Result<Self, Failure> {
         let name = |(number, command): (usize, &String)| match contract.reads.len() {
+            _ if let Some(name) = contract.read_names.get(number - 1) => format!("`{name}`"),
             1 => "`read`".into(),
             _ if command.len() > LONGEST_NAME || command.contains('\n') => {
                 format!("`read` {number}")

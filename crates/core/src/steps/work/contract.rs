@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::config::file_keys::LIMIT_OR_OFF;
+use crate::config::file_keys::{LIMIT_OR_OFF, READS};
 use crate::step::*;
 
 const HELP: &str = "write them like `{write: ./order, read: ./list-orders}`";
@@ -15,8 +15,8 @@ pub(crate) const WRITE: Key = key! {
     write: Text
 };
 pub(crate) const READ: Key = key! {
-    /// A command that prints the id of each effect of `write` on a line, or a list of such commands.
-    read: NAMES
+    /// A command that prints the id of each effect of `write` on a line, or several such commands: a list, or a map by their names.
+    read: READS
 };
 pub(crate) const KEEPS: Key = key! {
     /// Time for which acknowledged work may be missing once no backlog shrinks, or `false` to allow its loss.
@@ -43,6 +43,9 @@ pub(crate) const LIMIT: Key = key! {
 pub(crate) struct Contract {
     pub write: String,
     pub reads: Vec<String>,
+    /// One for each of the reads, or none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub read_names: Vec<String>,
     pub limit: Duration,
 }
 
@@ -59,8 +62,7 @@ impl Contract {
     /// Returns `None` if the step has neither command.
     pub fn read(fields: &mut Fields<'_, '_>) -> Result<Option<Self>, Incomplete> {
         let write = fields.command("write");
-        let mut reads = fields.texts("read").unwrap_or_default();
-        reads.retain(|command| !command.trim().is_empty());
+        let (read_names, reads) = fields.named_commands("read");
         match write {
             None if reads.is_empty() => Ok(None),
             Some(write) if !reads.is_empty() => {
@@ -68,6 +70,7 @@ impl Contract {
                 Ok(Some(Self {
                     write,
                     reads,
+                    read_names,
                     limit,
                 }))
             }

@@ -52,9 +52,7 @@ pub(super) fn add_culprit(mut failure: Failure, sweep: Option<&Sweep>) -> Failur
     if let Some(sweep) = sweep
         && let Some(point) = sweep.culprit
     {
-        let diagram = Diagram::new(&sweep.messages, Some(point))
-            .to_lines()
-            .join("\n");
+        let diagram = Diagram::new(sweep).to_lines().join("\n");
         failure.message = format!(
             "after {}, {}\n{diagram}",
             sweep.describe(point),

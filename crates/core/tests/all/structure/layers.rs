@@ -125,6 +125,7 @@ fn folders_of_explore_use_only_those_below_them() {
     let order = [
         "search",
         "findings",
+        "causes",
         "scripts",
         "scenarios",
         "rules",

@@ -20,6 +20,7 @@ use tokio::time::timeout;
 use super::holders::table::MODULES_HINT;
 
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
+const JOURNAL_LENGTH: usize = 10_000;
 
 #[derive(Debug)]
 pub enum Report {
@@ -48,13 +49,15 @@ impl Tap {
         stream.flush().await
     }
 
-    /// Skips the reports from before the command.
-    async fn call(&mut self, command: &str) -> Result<()> {
+    /// Returns the unread messages from before the command.
+    async fn call(&mut self, command: &str) -> Result<Vec<Message>> {
         let calling = async {
+            let mut skipped = Vec::new();
             self.send(command).await?;
             while let Some(line) = self.0.next_line().await? {
                 match wire::Report::parse(&line) {
-                    Some(wire::Report::Ready) => return Ok(()),
+                    Some(wire::Report::Ready) => return Ok(skipped),
+                    Some(wire::Report::Message(message)) => skipped.push(message),
                     Some(wire::Report::Failed(reason)) => {
                         let message =
                             format!("the kernel does not let the kitchen see packets: {reason}");
@@ -72,36 +75,55 @@ impl Tap {
 
 /// The taps of several members, by their names. One that ends or fails is removed.
 #[derive(Default)]
-pub struct Taps(BTreeMap<String, Tap>);
+pub struct Taps {
+    open: BTreeMap<String, Tap>,
+    /// If it is set, it gets the first messages of all taps, each with its member, even if nobody reads them.
+    pub journal: Option<Vec<(String, Message)>>,
+}
 
 impl Taps {
     pub fn insert(&mut self, member: String, tap: Tap) {
-        self.0.insert(member, tap);
+        self.open.insert(member, tap);
     }
 
     pub fn remove(&mut self, member: &str) {
-        self.0.remove(member);
+        self.open.remove(member);
     }
 
     pub fn contains(&self, member: &str) -> bool {
-        self.0.contains_key(member)
+        self.open.contains_key(member)
     }
 
     /// Lets all waiting messages pass, and returns when each tap has its mode and looks for `id`, which may be empty.
     pub async fn begin(&mut self, id: &str, mode_of: impl Fn(&str) -> Mode) {
         let mut calls = Vec::new();
-        for (member, tap) in &mut self.0 {
+        for (member, tap) in &mut self.open {
             let command = Command::Begin(mode_of(member), id.into()).encode();
-            calls.push(async move { tap.call(&command).await.is_ok() });
+            calls.push(async move { (member.clone(), tap.call(&command).await) });
         }
-        let mut answers = join_all(calls).await.into_iter();
-        self.0.retain(|_, _| answers.next() == Some(true));
+        for (member, answer) in join_all(calls).await {
+            let Ok(skipped) = answer else {
+                self.remove(&member);
+                continue;
+            };
+            for message in &skipped {
+                self.add_to_journal(&member, message);
+            }
+        }
+    }
+
+    fn add_to_journal(&mut self, member: &str, message: &Message) {
+        if let Some(journal) = &mut self.journal
+            && journal.len() < JOURNAL_LENGTH
+        {
+            journal.push((member.into(), message.clone()));
+        }
     }
 
     /// The next report, with the member of its tap. It is safe to cancel, and the caller sets the deadline.
     pub async fn next_report(&mut self) -> (String, Report) {
         let polling = std::future::poll_fn(|context| {
-            for (member, tap) in &mut self.0 {
+            for (member, tap) in &mut self.open {
                 if let Poll::Ready(line) = Pin::new(&mut tap.0).poll_next_line(context) {
                     return Poll::Ready((member.clone(), line.ok().flatten()));
                 }
@@ -110,7 +132,10 @@ impl Taps {
         });
         let (member, line) = polling.await;
         let report = match line.and_then(|line| wire::Report::parse(&line)) {
-            Some(wire::Report::Message(message)) => Report::Message(message),
+            Some(wire::Report::Message(message)) => {
+                self.add_to_journal(&member, &message);
+                Report::Message(message)
+            }
             Some(wire::Report::Released {
                 has_client_given_up,
             }) => Report::Released {
@@ -126,7 +151,7 @@ impl Taps {
 
     /// Returns false if the tap of `member` has ended.
     pub async fn decide(&mut self, member: &str, message: &Message, decision: Decision) -> bool {
-        let Some(tap) = self.0.get_mut(member) else {
+        let Some(tap) = self.open.get_mut(member) else {
             return false;
         };
         let command = Command::Decide(message.connection, decision).encode();
@@ -151,10 +176,10 @@ impl Taps {
     /// Returns when all taps have deleted their rules.
     pub async fn close(&mut self) {
         let mut calls = Vec::new();
-        for tap in self.0.values_mut() {
+        for tap in self.open.values_mut() {
             calls.push(tap.call("end"));
         }
         join_all(calls).await;
-        self.0.clear();
+        self.open.clear();
     }
 }

@@ -2,12 +2,13 @@
 //!
 //! The `network` reports the messages of all members. `naming` gives each one names that stay the same from one piece
 //! of work to the next, the `recording` collects them from clean runs, and `points` keeps the stable ones. The `trials`
-//! then `strike` each of these with each fault.
+//! then `strike` each of these with each fault. After damage, the `story` strikes once more, and records all messages.
 
 mod naming;
 mod network;
 mod points;
 mod recording;
+mod story;
 mod strike;
 mod trials;
 

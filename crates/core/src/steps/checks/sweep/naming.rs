@@ -67,6 +67,15 @@ impl Name {
     pub fn is_position(&self) -> bool {
         self.anchor.shape.is_none()
     }
+
+    /// Whether it names a repetition of the message `other`.
+    pub fn repeats(&self, other: &Self) -> bool {
+        !self.is_position()
+            && self.occurrence > other.occurrence
+            && self.anchor == other.anchor
+            && self.distance == other.distance
+            && self.request_shape == other.request_shape
+    }
 }
 
 /// The greatest length of each kind of message that the cluster sends without any work.
@@ -98,6 +107,7 @@ pub(super) struct Named {
     pub link: Link,
     pub is_reply: bool,
     pub is_anchor: bool,
+    pub has_id: bool,
     pub label: String,
     /// The most reliable one comes first.
     pub names: Vec<Name>,
@@ -170,6 +180,7 @@ impl<'a> Namer<'a> {
             link: sighting.link.clone(),
             is_reply: message.is_reply,
             is_anchor,
+            has_id: message.has_id,
             label: write_label(message, &connection.request_verb),
             names: connection.names.clone(),
         })

@@ -70,6 +70,8 @@ pub(super) struct Network<'a> {
     /// The suites that should have a tap.
     tapped: BTreeSet<String>,
     owners: HashMap<IpAddr, String>,
+    /// The id of a piece of work whose messages all taps report, also after its fault.
+    followed: Option<String>,
 }
 
 impl<'a> Network<'a> {
@@ -99,6 +101,7 @@ impl<'a> Network<'a> {
                 .collect(),
             tapped: members.iter().map(|member| member.suite.clone()).collect(),
             owners: HashMap::new(),
+            followed: None,
         }
     }
 
@@ -218,11 +221,12 @@ impl<'a> Network<'a> {
     pub(crate) async fn begin_asking(&mut self, id: &str, service: &str) {
         let mut asked = self.tapped.clone();
         asked.retain(|suite| self.name_service(suite) == service);
+        let usual = self.choose_quiet_mode();
         let mode_of = |suite: &str| {
             if asked.contains(suite) {
                 Mode::Ask
             } else {
-                Mode::Rest
+                usual
             }
         };
         // The messages of a member that cannot be tapped now are not reached, and the sweep says that.
@@ -230,8 +234,36 @@ impl<'a> Network<'a> {
         self.taps.begin(id, mode_of).await;
     }
 
+    /// From now on, no message waits.
     pub async fn rest(&mut self) {
-        self.taps.begin("", |_| Mode::Rest).await;
+        let mode = self.choose_quiet_mode();
+        let id = self.followed.as_deref().unwrap_or_default();
+        self.taps.begin(id, |_| mode).await;
+    }
+
+    fn choose_quiet_mode(&self) -> Mode {
+        match self.followed {
+            Some(_) => Mode::Watch,
+            None => Mode::Rest,
+        }
+    }
+
+    /// Taps all members again, and keeps their messages until [`Self::end_following`].
+    pub fn follow(&mut self, id: String) {
+        let members = self.machines.iter().map(Machine::instance);
+        self.tapped = members.map(|member| member.suite.clone()).collect();
+        self.followed = Some(id);
+        self.taps.journal = Some(Vec::new());
+    }
+
+    /// Returns the messages in their order.
+    pub async fn end_following(&mut self) -> Vec<Sighting> {
+        self.followed = None;
+        self.rest().await;
+        let mut journal = self.taps.journal.take().unwrap_or_default();
+        journal.sort_by_key(|(_, message)| message.at);
+        let identify = |(server, message)| self.identify(server, message);
+        journal.into_iter().map(identify).collect()
     }
 
     /// It is safe to cancel, and the caller sets the deadline.

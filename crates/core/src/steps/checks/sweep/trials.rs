@@ -47,7 +47,7 @@ pub(super) struct Trials<'t, 'a> {
     pub slowest_repair: Duration,
 }
 
-impl Trials<'_, '_> {
+impl<'a> Trials<'_, 'a> {
     pub async fn run(mut self) -> Result<(), WorkError> {
         let learnt = &self.recording.learnt;
         let mut used = learnt.stable_links().chain(&learnt.unstable);
@@ -74,6 +74,9 @@ impl Trials<'_, '_> {
             Err(WorkError::Problem(problem)) => {
                 let own = self.client.book().find_point(&problem.pieces);
                 self.report.culprit = own.or(self.report.culprit);
+                if let Some(point) = own {
+                    self.report.story = self.record_story(point, problem.kind).await;
+                }
             }
             Err(WorkError::Failure(_)) => {}
         }
@@ -205,6 +208,25 @@ impl Trials<'_, '_> {
         Ok(first)
     }
 
+    /// `attempt` counts from 1.
+    pub(super) fn make_striker(
+        &mut self,
+        point: Point,
+        hold_end: HoldEnd,
+        attempt: u32,
+    ) -> Striker<'_, 'a> {
+        Striker {
+            cx: self.cx,
+            network: self.network,
+            idle: &self.recording.idle,
+            fault: point.fault,
+            hold: self.program.hold,
+            hold_end,
+            patience: 2 * self.recording.lag + attempt * PATIENCE,
+            struck: None,
+        }
+    }
+
     /// Sets the fault at a message of one of the `untried` suites, and applies the rules.
     async fn reach(
         &mut self,
@@ -217,18 +239,10 @@ impl Trials<'_, '_> {
         let mut strike = Strike::Missed;
         for attempt in 1..=ATTEMPTS {
             let (piece, _) = self.client.new_piece();
-            let mut striker = Striker {
-                cx: self.cx,
-                network: self.network,
-                idle: &self.recording.idle,
-                fault: point.fault,
-                hold: self.program.hold,
-                hold_end,
-                patience: 2 * self.recording.lag + attempt * PATIENCE,
-                struck: None,
-            };
+            let client = self.client;
+            let mut striker = self.make_striker(point, hold_end, attempt);
             let result = striker
-                .write_and_strike(self.client, piece, message, untried)
+                .write_and_strike(client, piece, message, untried)
                 .await;
             if let Some(Sighting {
                 client,
@@ -284,6 +298,7 @@ fn describe_message(sample: &Named) -> Message {
         client: sample.link.client.clone(),
         server: sample.link.server.clone(),
         is_reply: sample.is_reply,
+        has_id: sample.has_id,
         label: sample.label.clone(),
     }
 }

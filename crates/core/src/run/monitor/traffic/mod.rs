@@ -1,12 +1,13 @@
 //! Turns the counters of all members into periods and flows between named nodes.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 
 use banquet_sdk::monitor::{Endpoint, Flow, PacketCounts, Protocol, Traffic};
 
+use super::addresses::Addresses;
 use super::polls::Polls;
-use crate::timeline::traffic::{FlowTotal, Gap, Link, Node, TrafficPeriod};
+use crate::timeline::traffic::{FlowTotal, Gap, Link, Node, StaleCall, TrafficPeriod};
 
 /// The record has this many ports for each pair of nodes, and one sum for all others.
 const MAX_PORTS: usize = 32;
@@ -76,8 +77,7 @@ struct EarlierConnection {
 
 #[derive(Default)]
 pub(super) struct TrafficTrack {
-    /// The member that last had each address.
-    owners: HashMap<IpAddr, String>,
+    pub addresses: Addresses,
     last_readings: HashMap<String, Traffic>,
     /// These wait for the readings of their peers.
     earlier_connections: Vec<EarlierConnection>,
@@ -96,10 +96,6 @@ pub(super) struct TrafficTrack {
 }
 
 impl TrafficTrack {
-    pub fn assign_address(&mut self, address: IpAddr, member: &str) {
-        self.owners.insert(address.to_canonical(), member.into());
-    }
-
     pub fn add_gap(&mut self, member: &str, gap: Gap) {
         self.period.gaps.insert((member.into(), gap));
     }
@@ -173,6 +169,9 @@ impl TrafficTrack {
                     lookups.remote += attempts;
                 }
             }
+            if flow.is_outgoing && attempts > 0 {
+                self.add_stale_call(member, flow, now);
+            }
             let Some((client, server)) = self.find_roles(member, flow) else {
                 if !is_lookup && !is_multicast(flow.remote) {
                     self.period.outside.insert((member.into(), flow.port));
@@ -207,6 +206,25 @@ impl TrafficTrack {
             }
         }
         self.remove_polls(member, &workstation_refusals);
+    }
+
+    /// Does nothing unless the server of `flow` has moved.
+    fn add_stale_call(&mut self, client: &str, flow: &Flow, now: u64) {
+        if let Endpoint::Address(address) = flow.remote
+            && let Some(server) = self.addresses.find_former_owner(address)
+        {
+            let calls = &mut self.period.stale_calls;
+            calls.retain(|call| call.client != client || call.address != address);
+            let heir = self.addresses.find_owner(address);
+            calls.push(StaleCall {
+                client: client.into(),
+                server: server.into(),
+                heir: heir.filter(|heir| *heir != server).map(String::from),
+                address,
+                port: flow.port,
+                last_at: now,
+            });
+        }
     }
 
     /// `refusals` are those that a reading of `server` has added for the workstation, by port.
@@ -263,9 +281,7 @@ impl TrafficTrack {
 
     fn find_owner(&self, remote: Endpoint) -> Option<&str> {
         match remote {
-            Endpoint::Address(address) => {
-                self.owners.get(&address.to_canonical()).map(String::as_str)
-            }
+            Endpoint::Address(address) => self.addresses.find_owner(address),
             _ => None,
         }
     }
@@ -454,173 +470,4 @@ fn subtract(mut counts: PacketCounts, other: PacketCounts) -> PacketCounts {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn address(host: u8) -> IpAddr {
-        [192, 0, 2, host].into()
-    }
-
-    fn track() -> TrafficTrack {
-        let mut track = TrafficTrack::default();
-        track.assign_address(address(1), "web");
-        track.assign_address(address(2), "db");
-        track
-    }
-
-    fn attempts(host: u8, is_outgoing: bool, ports: impl IntoIterator<Item = u16>) -> Traffic {
-        let (mut traffic, remote) = (Traffic::default(), Endpoint::Address(address(host)));
-        for port in ports {
-            let protocol = Protocol::Tcp;
-            traffic
-                .flows
-                .entry(Flow {
-                    remote,
-                    is_outgoing,
-                    protocol,
-                    port,
-                })
-                .or_default()
-                .attempts += 1;
-            let peer = traffic.peers.entry(remote).or_default();
-            let counts = if is_outgoing {
-                &mut peer.sent
-            } else {
-                &mut peer.received
-            };
-            counts.packets += 1;
-            counts.attempts += 1;
-        }
-        traffic
-    }
-
-    #[test]
-    fn packet_that_both_sides_see_counts_once() {
-        let mut track = track();
-        track.add_reading("web", attempts(2, true, [80, 80]), 1);
-        track.add_reading("db", attempts(1, false, [80, 80]), 1);
-        assert_eq!(track.end_period(2).links[0].packets, 2);
-        assert_eq!(track.count_accepted("db", 80), 2);
-        track.add_reading("web", attempts(2, true, [80, 80]), 3);
-        assert!(track.end_period(4).links.is_empty());
-    }
-
-    #[test]
-    fn counts_continue_after_a_restart() {
-        let (mut track, mut restarted) = (track(), attempts(2, true, [80]));
-        restarted.epoch = 1;
-        track.add_reading("web", attempts(2, true, [80, 80]), 1);
-        track.add_reading("web", restarted, 2);
-        assert_eq!(track.count_accepted("db", 80), 3);
-    }
-
-    #[test]
-    fn unknown_client_is_the_workstation_and_unknown_server_is_left_out() {
-        let mut track = track();
-        track.add_reading("web", attempts(9, false, [80]), 1);
-        track.add_reading("db", attempts(8, true, [443]), 1);
-        let pairs = Vec::from_iter(track.list_flows().into_iter().map(|it| (it.from, it.to)));
-        assert_eq!(pairs, [(None, Some("web".into()))]);
-    }
-
-    /// Adds a reading of web, which has refused the workstation `total` times so far.
-    fn read_refusals(track: &mut TrafficTrack, total: usize) -> (u64, u64) {
-        let mut traffic = attempts(9, false, vec![80; total]);
-        for counts in traffic.flows.values_mut() {
-            counts.refused = counts.attempts;
-        }
-        track.add_reading("web", traffic, 1);
-        let flow = track.list_flows().pop();
-        flow.map_or((0, 0), |flow| (flow.attempts, flow.refused))
-    }
-
-    #[test]
-    fn own_polls_are_not_refusals_whenever_they_return() {
-        let mut track = track();
-        for _ in 0..3 {
-            track.add_refused_poll("web", 80);
-        }
-        assert_eq!(read_refusals(&mut track, 2), (0, 0));
-        assert_eq!(read_refusals(&mut track, 4), (1, 1));
-        track.add_refused_poll("web", 80);
-        assert!(track.list_refusals().is_empty());
-        assert_eq!(read_refusals(&mut track, 9), (5, 5));
-    }
-
-    #[test]
-    fn polls_that_the_member_did_not_count_hide_no_later_refusal() {
-        let mut track = track();
-        track.add_refused_poll("web", 80);
-        read_refusals(&mut track, 0);
-        read_refusals(&mut track, 0);
-        assert_eq!(read_refusals(&mut track, 2), (2, 2));
-        read_refusals(&mut track, 2);
-        track.add_refused_poll("web", 80);
-        assert_eq!(read_refusals(&mut track, 2), (2, 2));
-    }
-
-    fn open_connection(host: u8, is_outgoing: bool) -> Traffic {
-        let flow = Flow {
-            remote: Endpoint::Address(address(host)),
-            is_outgoing,
-            protocol: Protocol::Tcp,
-            port: 5432,
-        };
-        let mut traffic = Traffic::default();
-        traffic.flows.entry(flow).or_default();
-        traffic
-    }
-
-    fn list_pairs(readings: Vec<(&str, Traffic)>) -> Vec<(String, String)> {
-        let mut track = track();
-        for (member, traffic) in readings {
-            track.add_reading(member, traffic, 1);
-        }
-        track.add_earlier_connections();
-        assert_eq!(track.list_flows().len(), track.new_pairs.len());
-        track.new_pairs
-    }
-
-    #[test]
-    fn earlier_connection_counts_if_both_sides_know_it() {
-        let pairs = list_pairs(vec![
-            ("web", open_connection(2, true)),
-            ("db", open_connection(1, false)),
-        ]);
-        assert_eq!(pairs, [("web".into(), "db".into())]);
-    }
-
-    #[test]
-    fn earlier_connection_counts_if_its_other_side_is_not_fully_measured() {
-        let truncated = Traffic {
-            is_truncated: true,
-            ..Traffic::default()
-        };
-        for readings in [
-            vec![("db", open_connection(1, false))],
-            vec![("db", open_connection(1, false)), ("web", truncated)],
-        ] {
-            assert_eq!(list_pairs(readings), [("web".into(), "db".into())]);
-        }
-    }
-
-    #[test]
-    fn socket_of_a_former_owner_of_the_address_is_no_link() {
-        for (witness, traffic, peer) in [
-            ("db", open_connection(1, false), "web"),
-            ("web", open_connection(2, true), "db"),
-        ] {
-            let pairs = list_pairs(vec![(witness, traffic), (peer, Traffic::default())]);
-            assert_eq!(pairs, []);
-        }
-    }
-
-    #[test]
-    fn port_scan_adds_a_limited_number_of_flows() {
-        let mut track = track();
-        track.add_reading("web", attempts(2, true, 1..=5000), 1);
-        let flows = track.list_flows();
-        assert_eq!(flows.len(), MAX_PORTS + 1);
-        assert_eq!(flows.iter().map(|it| it.attempts).sum::<u64>(), 5000);
-    }
-}
+mod tests;

@@ -1,0 +1,50 @@
+//! A client waits without a limit for a server that does not answer.
+
+use crate::explore::causes::cause::{Cause, Explanation};
+use crate::explore::causes::facts::Facts;
+use crate::explore::model::{Cure, Response};
+
+pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+    word: "no-timeout",
+    remedy: "Give each call a timeout. On a connection that only listens, send pings or turn on TCP keepalive.",
+    find,
+};
+
+fn find(facts: &Facts) -> Option<Explanation> {
+    find_hang(facts).or_else(|| find_dead_connection(facts))
+}
+
+fn find_hang(facts: &Facts) -> Option<Explanation> {
+    if facts.rule != "answers" || !(facts.withholds_answers || facts.leaves_dead_connections) {
+        return None;
+    }
+    let mut waiting = facts.list_disturbed().filter(|link| {
+        let client = facts.service(&link.client);
+        link.packets_per_failure > 0.0
+            && client.is_some_and(|own| own.is_requested && own.blow.is_none())
+    });
+    // The request can hang in any of several clients.
+    let link = waiting
+        .next()
+        .filter(|first| waiting.all(|link| link.client == first.client))?;
+    let (client, server) = (&link.client, &link.server);
+    let text = format!("{client} keeps a request waiting while {server} does not answer.");
+    let evidence =
+        format!("{client} is the only service that has asked {server} for the check meanwhile.");
+    Some(Explanation::on_link(link, text).with([evidence]))
+}
+
+fn find_dead_connection(facts: &Facts) -> Option<Explanation> {
+    let client = facts.find_restarted()?;
+    let link = facts
+        .list_lost_links(&client.name)
+        .into_iter()
+        .find(|link| {
+            facts.find_response(&Cure::Crash(link.server.clone())) == Some(Response::Works)
+        })?;
+    let text = format!(
+        "{} still waits on a connection that {} never closed, and does not notice that it is dead.",
+        link.client, link.server
+    );
+    Some(Explanation::on_link(link, text))
+}
