@@ -36,6 +36,8 @@ pub struct Control {
     pub(crate) has_private_ports: bool,
     /// Whether a later run will upgrade the cluster with the project's own command.
     pub(crate) expects_upgrade_command: bool,
+    /// Whether services may be down, because the run tries to cure a damaged cluster.
+    pub(crate) expects_exits: bool,
     /// Set for an experiment of a search. All other runs, reproducers too, learn for themselves.
     pub(crate) search_cache: Option<SearchCache>,
     /// The work that earlier experiments have written to the cluster. The engine must not know its type.

@@ -43,7 +43,8 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
         return stale.chain(hasty.map(restart)).collect();
     }
     if !down.is_empty() {
-        let mut cures: Vec<Cure> = down.iter().map(|service| restart(service)).collect();
+        let stopped = down.iter().filter(|service| !service.is_looping);
+        let mut cures: Vec<Cure> = stopped.map(|service| restart(service)).collect();
         let killed = down.iter().filter(|own| own.blow == Some(Blow::Killed));
         cures.extend(killed.map(|service| Cure::Replace(service.name.clone())));
         return cures;

@@ -67,6 +67,8 @@ pub(crate) struct Service {
     pub is_old: bool,
     /// Set if it does not run or listen. It continues a sentence, as "crashes in a loop" does.
     pub down: Option<String>,
+    /// Whether a restart policy has started it again and again.
+    pub is_looping: bool,
     /// Set if it had ports when it needed SIGKILL: whether it had closed them by then.
     pub has_closed_ports: Option<bool>,
     /// Whether it has begun to listen only after the end of the fault had been awaited for a while.
@@ -174,12 +176,10 @@ impl Facts {
         }
     }
 
-    /// Whether the cluster has kept failing after each restart that was tried, and any was.
-    pub(super) fn survives_restarts(&self) -> bool {
-        let has_failed = |(cure, response): &(Cure, Response)| {
-            matches!(cure, Cure::Restart(_)) && *response == Response::Fails
-        };
-        self.find_cure().is_none() && self.cures.iter().any(has_failed)
+    /// Whether the cluster still fails after a restart of `service`.
+    pub(super) fn survives_restart(&self, service: &Service) -> bool {
+        let response = self.find_response(&Cure::Restart(service.name.clone()));
+        service.is_looping || response == Some(Response::Fails)
     }
 
     pub(super) fn has_work(&self, kinds: &[ProblemKind]) -> bool {

@@ -10,7 +10,7 @@ use crate::explore::causes::facts::{Blow, Facts, Flow, Link, Service, Work};
 use crate::explore::model::{
     Cure, Edge, Effect, Experiment, Observation, Phase, REDEPLOY, Severity, Side, Target, Trace,
 };
-use crate::explore::rules::{STOPS, Symptom, list_crashed};
+use crate::explore::rules::{LOOP_WORDS, STOPS, Symptom, list_crashed};
 use crate::explore::scenarios::{KILL, SILENT_KILL, START_ORDER};
 use crate::news::News;
 use crate::timeline::members::Change;
@@ -136,6 +136,9 @@ impl Scene<'_> {
         let lines = members
             .iter()
             .flat_map(|member| self.news.list_new_lines(member));
+        let down = members
+            .iter()
+            .find_map(|member| self.describe_down(member, target));
         let mut latest = self.faults.iter().rev();
         Service {
             name: name.into(),
@@ -156,9 +159,8 @@ impl Scene<'_> {
                         .iter()
                         .any(|own| members.contains(&&**own))
             }),
-            down: members
-                .iter()
-                .find_map(|member| self.describe_down(member, target)),
+            is_looping: down.as_deref() == Some(LOOP_WORDS),
+            down,
             has_closed_ports: members
                 .iter()
                 .find_map(|member| self.has_closed_ports(member)),

@@ -53,6 +53,14 @@ pub(crate) struct Lab<'a> {
     warnings: RefCell<HashSet<String>>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RunKind {
+    Plain,
+    /// See [`Job::is_search`].
+    Search,
+    Cure,
+}
+
 /// A test that nothing keeps from running.
 type Prepared = (Session, Plan, Trace);
 
@@ -108,7 +116,10 @@ impl<'a> Lab<'a> {
         Treatment { cure, lines, limit }: Treatment,
     ) -> JobEnd {
         let (began, name) = (Instant::now(), format!("diagnose with {cure}"));
-        let mut run = pin!(self.run(&name, stack, Some(setup), &lines));
+        let mut run = pin!(async {
+            let test = self.prepare(stack, Some(setup), &lines)?;
+            self.run_prepared(&name, test, RunKind::Cure).await
+        });
         let result = match timeout(limit, &mut run).await {
             Ok(result) => result,
             Err(_) => {
@@ -143,7 +154,7 @@ impl<'a> Lab<'a> {
             return Err(refuse(&obstacle.message));
         }
         self.memory.take();
-        self.run_prepared(path, (session, plan, Trace::default()), false)
+        self.run_prepared(path, (session, plan, Trace::default()), RunKind::Plain)
             .await
     }
 
@@ -166,7 +177,12 @@ impl<'a> Lab<'a> {
             return Ok(JobEnd::Done);
         }
         let test = self.prepare(stack, Some(setup), &job.lines)?;
-        let mut seen = self.run_prepared(&job.name, test, job.is_search).await?;
+        let kind = if job.is_search {
+            RunKind::Search
+        } else {
+            RunKind::Plain
+        };
+        let mut seen = self.run_prepared(&job.name, test, kind).await?;
         // A service without `ready` can die unnoticed by the steps.
         let trace = &mut seen.trace;
         let has_recovered = trace.failure().is_none() && trace.last_phase() >= Phase::Recovery;
@@ -197,7 +213,7 @@ impl<'a> Lab<'a> {
         if done.is_none() {
             self.memory.take();
         }
-        self.run_prepared(name, test, false).await
+        self.run_prepared(name, test, RunKind::Plain).await
     }
 
     /// Fails if the new machines do not work.
@@ -253,12 +269,12 @@ impl<'a> Lab<'a> {
         &self,
         name: &str,
         test: Prepared,
-        is_search: bool,
+        kind: RunKind,
     ) -> Result<Observation, Failure> {
         let cancellation = self.cancellation.borrow().clone();
         if !cancellation.is_cancelled() {
             self.has_machines.set(true);
-            let seen = self.execute(name, (test, is_search), &cancellation).await;
+            let seen = self.execute(name, (test, kind), &cancellation).await;
             if !cancellation.is_cancelled() {
                 return Ok(seen);
             }
@@ -275,7 +291,7 @@ impl<'a> Lab<'a> {
         let session = workspace.find_site(workspace.stack.old()).session.clone();
         let plan = plan_only_cluster(&session, Command::Destroy, true).map_err(refuse)?;
         let test = (session, plan, Trace::default());
-        let seen = self.execute("cleanup", (test, false), stop).await;
+        let seen = self.execute("cleanup", (test, RunKind::Plain), stop).await;
         let interruption = stop.is_cancelled().then(Failure::interrupted);
         if let Some(failure) = seen.trace.failure().cloned().or(interruption) {
             return Err(failure.hint("Machines may remain. `kitchen destroy` removes them."));
@@ -287,7 +303,7 @@ impl<'a> Lab<'a> {
     async fn execute(
         &self,
         name: &str,
-        ((session, mut plan, trace), is_search): (Prepared, bool),
+        ((session, mut plan, trace), kind): (Prepared, RunKind),
         cancel: &CancellationToken,
     ) -> Observation {
         let journal = self.journal;
@@ -310,7 +326,8 @@ impl<'a> Lab<'a> {
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
         control.has_private_ports = journal.has_private_ports.get();
         control.expects_upgrade_command = stack.settings.upgrade_command.is_some();
-        if is_search {
+        control.expects_exits = kind == RunKind::Cure;
+        if kind == RunKind::Search {
             control.search_cache = Some(journal.search_cache.clone());
             control.work_memory = Some(self.memory.borrow().clone());
         }

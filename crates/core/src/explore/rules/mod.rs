@@ -14,7 +14,7 @@ mod work;
 pub(super) use answers::ANSWERS;
 pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
-pub(super) use returns::{RETURNS, list_crashed};
+pub(super) use returns::{LOOP_WORDS, RETURNS, list_crashed};
 pub(super) use rule::{Breach, Case, Purpose, Rule, Symptom, describe_event};
 pub(super) use stops::STOPS;
 pub(super) use work::{KEEPS, ONCE};

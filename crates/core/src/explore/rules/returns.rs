@@ -14,6 +14,7 @@ use crate::timeline::members::{Change, MemberChange};
 
 /// So many restarts after the end of the fault are a loop.
 const CRASH_LOOP: u64 = 3;
+pub(crate) const LOOP_WORDS: &str = "crashes in a loop";
 
 pub(crate) static RETURNS: Rule = Rule {
     word: "returns",
@@ -90,7 +91,7 @@ fn describe_crash(trace: &Trace, suite: &str, last: &MemberChange) -> Option<Str
     let after_fault = own.iter().filter(|change| change.phase >= Phase::Recovery);
     let restarts_before = after_fault.map(|change| change.state.restarts).min();
     if last.restarts >= restarts_before.unwrap_or(last.restarts) + CRASH_LOOP {
-        return Some("crashes in a loop".into());
+        return Some(LOOP_WORDS.into());
     }
     let states = || own.iter().map(|change| change.state);
     let mut changes = states().map(|state| state.change);

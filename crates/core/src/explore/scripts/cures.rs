@@ -13,6 +13,7 @@ const TRAFFIC_TIME: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(2);
 /// A service that ignores the signal must not use up the time of the diagnosis.
 const STOP_TIMEOUT: &str = "2s";
+const START_TIMEOUT: &str = "15s";
 /// The time in which the check must pass again. The longer one includes a start whose end cannot be seen.
 const WINDOW: Duration = Duration::from_secs(4);
 const WINDOW_WITH_START: Duration = Duration::from_secs(12);
@@ -25,19 +26,21 @@ impl<'a> Writer<'a> {
         let find = |name: &str| survey.service(name).filter(|own| self.may_treat(own));
         let limit = steps.usual_check + PATIENCE;
         let traffic = steps.probe(TRAFFIC_TIME, lenient(limit));
+        let start =
+            |service: &Target| service.step_with("start", json!({"timeout": START_TIMEOUT}));
         let (actions, window) = match cure {
             Cure::Nothing => return steps.check.map(|_| Phase::Control.lines([traffic])),
             Cure::Restart(name) => {
                 let service = find(name)?;
                 (
-                    vec![self.write_stop(service), service.step("start")],
+                    vec![self.write_stop(service), start(service)],
                     self.choose_window(service),
                 )
             }
             Cure::Crash(name) => {
                 let service = find(name)?;
                 (
-                    vec![service.step("kill"), service.step("start")],
+                    vec![service.step("kill"), start(service)],
                     WINDOW_WITH_START,
                 )
             }

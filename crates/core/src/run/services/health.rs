@@ -65,7 +65,9 @@ pub(crate) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Hea
     }
     let has_ended = matches!(health, Health::Finished | Health::Down(_));
     job.services.set_ended(suite, has_ended);
-    if let Some(failure) = exit_failure(job, suite, &health) {
+    if !job.run.control.expects_exits
+        && let Some(failure) = exit_failure(job, suite, &health)
+    {
         job.services.record_exit(failure);
     }
     Ok(health)

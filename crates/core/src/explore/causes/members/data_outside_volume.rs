@@ -13,7 +13,10 @@ pub(in crate::explore::causes) static CAUSE: Cause = Cause {
 fn find(facts: &Facts) -> Option<Explanation> {
     let service = facts.find_only(Blow::Replaced)?;
     let name = &service.name;
-    let is_lasting = facts.survives_restarts() || facts.find_cure() == Some(&Cure::Prepare);
+    let is_lasting = match facts.find_cure() {
+        Some(cure) => *cure == Cure::Prepare,
+        None => facts.services.iter().any(|own| facts.survives_restart(own)),
+    };
     let has_lost_work =
         facts.has_forgotten_work() || (facts.has_missing_work() && facts.fault == "waiting-work");
     if !(is_lasting || has_lost_work) || facts.has_milder_passed == Some(false) {

@@ -2,7 +2,7 @@
 
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts, Service};
-use crate::explore::model::{Cure, Response};
+use crate::explore::model::Cure;
 
 pub(in crate::explore::causes) static CAUSE: Cause = Cause {
     word: "stale-lock",
@@ -36,9 +36,9 @@ fn find_in_server(facts: &Facts, client: &Service) -> Option<Explanation> {
 
 fn find_in_files(facts: &Facts, service: &Service) -> Option<Explanation> {
     let name = &service.name;
-    let survives_restart =
-        facts.find_response(&Cure::Restart(name.clone())) == Some(Response::Fails);
-    let line = service.quote_last(WORDS).filter(|_| survives_restart)?;
+    let line = service
+        .quote_last(WORDS)
+        .filter(|_| facts.survives_restart(service))?;
     if facts
         .find_cure()
         .is_some_and(|cure| *cure != Cure::Replace(name.clone()))

@@ -2,7 +2,6 @@
 
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts};
-use crate::explore::model::{Cure, Response};
 
 pub(in crate::explore::causes) static CAUSE: Cause = Cause {
     word: "torn-file",
@@ -17,9 +16,7 @@ fn find(facts: &Facts) -> Option<Explanation> {
         .find_only(Blow::Filled)
         .or_else(|| facts.find_only(Blow::Killed))?;
     let name = &service.name;
-    let survives_restart =
-        facts.find_response(&Cure::Restart(name.clone())) == Some(Response::Fails);
-    if !survives_restart || !service.has_volume || facts.find_cure().is_some() {
+    if !facts.survives_restart(service) || !service.has_volume || facts.find_cure().is_some() {
         return None;
     }
     let line = service.quote_last(WORDS)?;

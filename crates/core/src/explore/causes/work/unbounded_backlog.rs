@@ -2,7 +2,6 @@
 
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Facts, Link};
-use crate::explore::model::{Cure, Response};
 
 pub(in crate::explore::causes) static CAUSE: Cause = Cause {
     word: "unbounded-backlog",
@@ -18,8 +17,7 @@ fn find(facts: &Facts) -> Option<Explanation> {
         return None;
     }
     let worker = facts.services.iter().find(|service| {
-        let response = facts.find_response(&Cure::Restart(service.name.clone()));
-        service.is_worker && service.is_troubled && response == Some(Response::Fails)
+        service.is_worker && service.is_troubled && facts.survives_restart(service)
     })?;
     let name = &worker.name;
     let mut links = facts.links.iter().filter(|link| link.client == *name);
