@@ -132,6 +132,18 @@ impl<'a> News<'a> {
         troubled.into_iter().map(String::from).collect()
     }
 
+    /// Whether `member` still reports a new problem in the second half of the step that has failed.
+    pub fn keeps_complaining(&self, member: &str) -> bool {
+        let step = &self.circumstances.step;
+        self.entries.iter().any(|entry| {
+            let last = entry.pattern.last();
+            entry.member == member
+                && entry.is_new
+                && last.at.micros > step.start.midpoint(step.end)
+                && reports_problem(&last.text)
+        })
+    }
+
     /// The last new lines of `member`, in their order. They can have secrets that the run does not know.
     pub fn list_new_lines(&self, member: &str) -> Vec<&'a str> {
         let entries = self.entries.iter();

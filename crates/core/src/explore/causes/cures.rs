@@ -43,7 +43,9 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
         return stale.chain(hasty.map(restart)).collect();
     }
     if !down.is_empty() {
-        let stopped = down.iter().filter(|service| !service.is_looping);
+        let stopped = down
+            .iter()
+            .filter(|service| !facts.survives_restart(service));
         let mut cures: Vec<Cure> = stopped.map(|service| restart(service)).collect();
         let killed = down.iter().filter(|own| own.blow == Some(Blow::Killed));
         cures.extend(killed.map(|service| Cure::Replace(service.name.clone())));
@@ -67,7 +69,7 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
         }
     }
     let mut others: Vec<&Service> = servers().collect();
-    others.sort_by_key(|service| (!service.is_troubled, service.blow.is_none()));
+    others.sort_by_key(|service| (!service.keeps_complaining, service.blow.is_none()));
     cures.extend(others.into_iter().map(restart));
     cures
 }
@@ -76,7 +78,10 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
 fn list_quick_cures(facts: &Facts, links: &[&Link]) -> Vec<Cure> {
     let mut cures = Vec::new();
     let mut stores = facts.services.iter().filter(|service| service.is_store);
-    if facts.has_prepare && stores.any(|store| facts.was_restarted(&store.name)) {
+    if facts.has_prepare
+        && !facts.leaves_dead_connections
+        && stores.any(|store| facts.was_restarted(&store.name))
+    {
         cures.push(Cure::Prepare);
     }
     if facts.withholds_answers {
@@ -91,9 +96,9 @@ pub(super) fn rank_links(facts: &Facts) -> Vec<&Link> {
     let mut links: Vec<&Link> = facts.list_disturbed().collect();
     links.sort_by_key(|link| {
         let client = facts.service(&link.client);
-        let is_troubled = client.is_some_and(|client| client.is_troubled);
+        let complains = client.is_some_and(|client| client.keeps_complaining);
         let is_worker = client.is_some_and(|client| client.is_worker);
-        (!link.is_silent(), !is_worker, !is_troubled)
+        (!link.is_silent(), !complains, !is_worker)
     });
     links
 }

@@ -27,6 +27,8 @@ pub(crate) struct Facts {
     /// Whether the milder forms of the fault have passed, as far as the search has tried any.
     pub has_milder_passed: Option<bool>,
     pub has_prepare: bool,
+    /// How often the check has run for [`Link::now`], if it has failed each time.
+    pub failed_checks: Option<u64>,
     pub services: Vec<Service>,
     pub links: Vec<Link>,
     pub work: Option<Work>,
@@ -79,6 +81,8 @@ pub(crate) struct Service {
     pub lines: Vec<String>,
     /// Whether the last of them report a problem.
     pub is_troubled: bool,
+    /// Whether it goes on reporting problems long after the fault.
+    pub keeps_complaining: bool,
 }
 
 #[derive(Default)]
@@ -179,7 +183,9 @@ impl Facts {
     /// Whether the cluster still fails after a restart of `service`.
     pub(super) fn survives_restart(&self, service: &Service) -> bool {
         let response = self.find_response(&Cure::Restart(service.name.clone()));
-        service.is_looping || response == Some(Response::Fails)
+        let has_failed_start =
+            service.down.is_some() && self.was_restarted(&service.name) && !self.tests_start_order;
+        service.is_looping || has_failed_start || response == Some(Response::Fails)
     }
 
     pub(super) fn has_work(&self, kinds: &[ProblemKind]) -> bool {

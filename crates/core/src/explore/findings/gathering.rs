@@ -76,6 +76,10 @@ impl Describer<'_> {
             leaves_dead_connections: last.fault() == SILENT_KILL.fault,
             tests_start_order: last.scenario.hazards.contains(&START_ORDER),
             has_milder_passed: self.has_milder_passed(last, rule.word),
+            failed_checks: find_look(seen).and_then(|trace| {
+                let runs = trace.repetitions(Phase::Control)?;
+                (runs.failures == runs.runs).then_some(runs.runs.into())
+            }),
             has_prepare: self.stack.settings.prepare.is_some(),
             services: scene
                 .members
@@ -167,6 +171,9 @@ impl Scene<'_> {
             has_started_late: members.iter().any(|member| self.has_started_late(member)),
             changes: changes.get(members[0]).cloned().unwrap_or_default(),
             lines: lines.map(String::from).collect(),
+            keeps_complaining: members
+                .iter()
+                .any(|member| self.news.keeps_complaining(member)),
             is_troubled: troubled.iter().any(|member| members.contains(&&**member)),
         }
     }
@@ -242,8 +249,6 @@ impl Scene<'_> {
 
     fn describe_links(&self) -> Vec<Link> {
         let trace = &self.seen.trace;
-        let mut attempts = self.seen.attempts.iter();
-        let look = attempts.find(|attempt| attempt.cure == Cure::Nothing);
         let edges = self.describer.results.map.edges.iter();
         let between = edges.filter(|edge| {
             edge.from != edge.to
@@ -271,7 +276,7 @@ impl Scene<'_> {
                     .any(|fault| disturbs(fault, (&edge.from, clients), (&edge.to, servers))),
                 packets_per_failure: self.count_packets_per_failure(clients, servers),
                 after_fault: measure(trace, Phase::Recovery),
-                now: look.and_then(|look| measure(&look.trace, Phase::Control)),
+                now: find_look(self.seen).and_then(|look| measure(look, Phase::Control)),
                 old_address: find_old_address(trace, clients, servers),
             }
         };
@@ -296,6 +301,13 @@ impl Scene<'_> {
         let sent = links.filter(|link| is_between(trace, link, clients, &out));
         sent.map(|link| link.packets).sum::<u64>() as f64 / f64::from(runs.failures.max(1))
     }
+}
+
+/// The run in which only the check has followed the failure.
+fn find_look(seen: &Observation) -> Option<&Trace> {
+    let mut attempts = seen.attempts.iter();
+    let look = attempts.find(|attempt| attempt.cure == Cure::Nothing)?;
+    Some(&look.trace)
 }
 
 fn find_blow(fault: &Experiment, service: &str, members: &[&str]) -> Option<Blow> {

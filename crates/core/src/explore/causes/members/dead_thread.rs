@@ -12,8 +12,10 @@ pub(in crate::explore::causes) static CAUSE: Cause = Cause {
 const WORDS: &str = "exception in thread|terminated with exception|uncaught|unhandled (exception|error|rejection)|never retrieved|panicked at";
 
 fn find(facts: &Facts) -> Option<Explanation> {
-    let service = facts.find_restarted().filter(|own| own.down.is_none())?;
-    let line = service.quote_last(WORDS)?;
+    let service = facts
+        .find_restarted()
+        .filter(|own| own.down.is_none() && !own.keeps_complaining)?;
+    let line = service.quote_any(WORDS)?;
     let links = facts.list_lost_links(&service.name);
     let silence = links.first()?.describe_silence()?;
     let name = &service.name;

@@ -17,7 +17,7 @@ fn find(facts: &Facts) -> Option<Explanation> {
         return None;
     }
     let worker = facts.services.iter().find(|service| {
-        service.is_worker && service.is_troubled && facts.survives_restart(service)
+        service.is_worker && service.keeps_complaining && facts.survives_restart(service)
     })?;
     let name = &worker.name;
     let mut links = facts.links.iter().filter(|link| link.client == *name);
