@@ -1,5 +1,6 @@
 //! `kitchen explore` on a sound cluster, in which each test plants a bug.
 
+mod diagnosis;
 mod findings;
 mod resume;
 mod rules;

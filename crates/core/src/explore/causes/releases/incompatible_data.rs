@@ -38,7 +38,7 @@ fn find(facts: &Facts) -> Option<Explanation> {
         let (reader, line) = find_reader(facts, FORMAT_WORDS)?;
         (
             reader,
-            format!("{reader} cannot read a message or a cached value of the other release."),
+            format!("{reader} cannot read what the other release has left, such as a message or a cached value."),
             line,
         )
     };
