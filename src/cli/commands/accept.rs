@@ -6,7 +6,6 @@ use banquet_core::explore::{self, Acceptance};
 use clap::Args;
 
 use super::explore::lock_project;
-use crate::cli::args::Common;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::working_directory;
@@ -23,8 +22,6 @@ pub struct Accept {
     /// The ids of the findings [default: all]
     #[arg(value_name = "ID")]
     ids: Vec<String>,
-    #[command(flatten)]
-    common: Common,
 }
 
 pub fn accept(args: &Accept) -> Result<Exit, CliError> {

@@ -27,6 +27,10 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
         json!([finding["rule"], finding["members"]]),
         json!(["recovers", ["store"]])
     );
+    assert_eq!(
+        json!([finding["suspects"][0], finding["diagnosis"]["cause"]]),
+        json!(["web", "no-reconnection"])
+    );
     assert!(
         finding["logs"]
             .to_string()

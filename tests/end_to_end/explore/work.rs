@@ -48,7 +48,8 @@ fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
     let ran = project.kitchen("explore --fail-fast --budget 5m --format json --html report.html");
     let ran = ran
         .exits(10)
-        .complains("|<--X----|  reply to POST  <== a cut connection");
+        .complains("|<--X----|  reply to POST  <== lost: a cut connection")
+        .complains("|------->|  POST  <== repeated");
     let finding = &serde_json::from_str::<Value>(&ran.out).unwrap()["findings"][0];
     assert_eq!(
         json!([
@@ -59,6 +60,10 @@ fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
         ]),
         json!(["once", ["bank", "shop"], [2], {"message": 2, "fault": "cut"}])
     );
+    assert_eq!(
+        json!([finding["suspects"][0], finding["diagnosis"]["cause"]]),
+        json!(["shop", "repeated-request"])
+    );
     assert!(
         project
             .read("report.html")
@@ -68,6 +73,28 @@ fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
 
     let project = project.env("KITCHEN_YAML", finding["reproducer"].as_str().unwrap());
     project.env("FIXED", "1").kitchen("test --gate").succeeds();
+}
+
+#[needs("sandbox")]
+#[test]
+fn named_read_is_part_of_the_identity_and_keeps_its_secret() {
+    let reads = format!("{{charges: 'PGPASSWORD=battery-staple {READ}'}}");
+    let settings = format!("explore: {{read: {reads}, experiments: sweep-cut shop | bank}}");
+    let project = fixture().file("kitchen.local.yml", &settings);
+    project
+        .kitchen("explore --fail-fast")
+        .exits(10)
+        .prints("once/shop/repeated-request/bank/charges (new)");
+    project.kitchen("accept").succeeds();
+    for extension in ["yml", "json"] {
+        let path = format!("kitchen-findings/once-shop-repeated-request-bank-charges.{extension}");
+        let text = project.read(&path);
+        assert!(
+            text.contains("charges") && !text.contains("staple"),
+            "{text}"
+        );
+    }
+    project.kitchen("explore").succeeds().prints("1 known");
 }
 
 #[test]

@@ -71,8 +71,12 @@ fn accepted_finding_hides_no_other_and_is_gone_only_when_its_reproducer_passes()
 fn entry_with_a_cause_accepts_only_that_cause() {
     for (cause, accepted) in [("data-outside-volume", 1), ("unknown", 0)] {
         let entry = format!("{{rule: returns, suspect: db, cause: {cause}}}");
-        let results = project(&format!("{SETTINGS}, accept: [{entry}]"), &[NO_VOLUME]).explore(|_| {});
-        assert_eq!((results.accepted.len(), results.findings.len()), (accepted, 1 - accepted));
+        let results =
+            project(&format!("{SETTINGS}, accept: [{entry}]"), &[NO_VOLUME]).explore(|_| {});
+        assert_eq!(
+            (results.accepted.len(), results.findings.len()),
+            (accepted, 1 - accepted)
+        );
     }
 }
 
@@ -81,7 +85,8 @@ fn earlier_finding_stays_if_its_experiment_passes_but_its_reproducer_fails() {
     let mut sim = project("experiments: stop db, rules: {recovers: 2s}", &[NO_RESTART]);
     let path = sim.explore(|_| {}).findings[0].reproducer.clone();
     let harsher = sim.files().read(&path).replace("stop db", "recreate db");
-    sim.edit(NO_RESTART.1, NO_RESTART.0).edit(NO_VOLUME.0, NO_VOLUME.1);
+    sim.edit(NO_RESTART.1, NO_RESTART.0)
+        .edit(NO_VOLUME.0, NO_VOLUME.1);
     let results = sim.file(&path, &harsher).explore(|_| {});
     assert_eq!((names(&results), results.gone.len()), (vec!["stop db"], 0));
     assert_eq!(results.findings[0].status, Status::Known);

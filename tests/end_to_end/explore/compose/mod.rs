@@ -1,6 +1,7 @@
 //! `kitchen explore` beside a Compose file.
 
 mod advice;
+mod since;
 mod triggers;
 mod upgrade;
 mod work;

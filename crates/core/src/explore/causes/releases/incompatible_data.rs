@@ -38,7 +38,9 @@ fn find(facts: &Facts) -> Option<Explanation> {
         let (reader, line) = find_reader(facts, FORMAT_WORDS)?;
         (
             reader,
-            format!("{reader} cannot read what the other release has left, such as a message or a cached value."),
+            format!(
+                "{reader} cannot read what the other release has left, such as a message or a cached value."
+            ),
             line,
         )
     };
