@@ -210,8 +210,17 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     ]);
     let runs = finding.describe_runs();
     lines.extend(runs.map(|runs| format!("           It has {runs}.")));
+    if !finding.id.is_empty() {
+        let id = shell_words::quote(&finding.id);
+        lines.push(format!("Accept:    {program} accept {id}"));
+    }
+    let verb = if finding.id.is_empty() {
+        "To accept it,"
+    } else {
+        "           Or"
+    };
     lines.push(format!(
-        "To accept it, run `{program} accept`, or add {} to `accept` of `explore` in kitchen.yml.",
+        "{verb} add {} to `accept` of `explore` in kitchen.yml.",
         finding.accept
     ));
     lines

@@ -84,10 +84,10 @@ fn named_read_is_part_of_the_identity_and_keeps_its_secret() {
     project
         .kitchen("explore --fail-fast")
         .exits(10)
-        .prints("once/shop/repeated-request/bank/charges (new)");
+        .prints("once/shop/repeated-request/charges (new)");
     project.kitchen("accept").succeeds();
     for extension in ["yml", "json"] {
-        let path = format!("kitchen-findings/once-shop-repeated-request-bank-charges.{extension}");
+        let path = format!("kitchen-findings/once-shop-repeated-request-charges.{extension}");
         let text = project.read(&path);
         assert!(
             text.contains("charges") && !text.contains("staple"),

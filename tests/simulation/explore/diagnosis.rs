@@ -29,14 +29,14 @@ fn accept_all(sim: &Simulation) -> (usize, usize) {
 }
 
 #[test]
-fn finding_suspects_the_client_whose_restart_cures_it() {
+fn finding_names_the_client_that_calls_an_old_address() {
     let mut sim = project(SETTINGS, &[OLD_ADDRESS]);
     let results = sim.explore(|_| {});
     assert_eq!(results.findings[0].suspects[0], "app");
     let diagnosis = results.findings[0].diagnosis.as_ref().unwrap();
     assert!(diagnosis.seconds <= 30.0);
     for format in [Format::Terminal, Format::Html, Format::Junit] {
-        sim.assert_reports(format, "It is cured by a restart of app.");
+        sim.assert_reports(format, "which was the address of db before its restart.");
     }
 }
 

@@ -3,7 +3,9 @@
 //!
 //! `run` leads through it. The `baseline` starts the first copy, `copies` decides how many more take part, and the
 //! `dispatcher` then gives the jobs of the search to them. `keys` reads the settings, and `resume` the last results,
-//! which count only for the same `code`. `earlier` has the findings of earlier runs, and accepts them. Each of these folders uses only the later ones:
+//! which count only for the same `code`. `earlier` has the findings of earlier runs, and accepts them.
+//!
+//! Each of these folders uses only the later ones:
 //!
 //! - `search` chooses the next job from the results and the time.
 //! - `findings` judges runs, and merges, accepts and explains their symptoms.

@@ -2,7 +2,7 @@
 
 use super::facts::{Facts, Link};
 
-pub(super) struct Cause {
+pub(crate) struct Cause {
     pub word: &'static str,
     /// What usually mends it.
     pub remedy: &'static str,
@@ -10,7 +10,7 @@ pub(super) struct Cause {
     pub find: fn(&Facts) -> Option<Explanation>,
 }
 
-pub(super) struct Explanation {
+pub(crate) struct Explanation {
     pub suspect: String,
     pub peer: Option<String>,
     pub text: String,

@@ -62,6 +62,7 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
     if !links.iter().any(|link| link.is_silent()) {
         cures.extend(list_quick_cures(facts, &links));
     }
+    cures.extend(list_failing_servers(facts).map(restart));
     for link in &links {
         cures.push(Cure::Restart(link.client.clone()));
         if link.is_silent() && links.iter().filter(|own| own.is_silent()).count() == 1 {
@@ -101,6 +102,18 @@ pub(super) fn rank_links(facts: &Facts) -> Vec<&Link> {
         (!link.is_silent(), !complains, !is_worker)
     });
     links
+}
+
+/// Those that a fault has hit and that go on reporting errors, although all their clients reach them. Their errors
+/// explain those of the clients.
+pub(super) fn list_failing_servers(facts: &Facts) -> impl Iterator<Item = &Service> {
+    facts.services.iter().filter(|server| {
+        let mut links = facts.links.iter().filter(|link| link.server == server.name);
+        server.blow.is_some()
+            && server.keeps_complaining
+            && links.clone().any(Link::is_in_use)
+            && !links.any(|link| link.was_disturbed && link.is_silent())
+    })
 }
 
 /// The servers that `client` uses now, that had no fault, and that forget everything in a restart.

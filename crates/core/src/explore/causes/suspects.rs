@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use super::cures::rank_links;
+use super::cures::{list_failing_servers, rank_links};
 use super::facts::{Blow, Facts};
 use crate::explore::model::Cure;
 
@@ -29,6 +29,7 @@ pub(super) fn rank(facts: &Facts) -> Vec<String> {
             || (service.blow == Some(Blow::Upgraded) && service.is_troubled)
     });
     suspects.extend(guilty.map(|service| &service.name));
+    suspects.extend(list_failing_servers(facts).map(|service| &service.name));
     let links = rank_links(facts);
     let is_suspicious = |name: &&String| facts.service(name).is_some_and(|own| own.is_troubled);
     let silent = links.iter().filter(|link| link.is_silent());

@@ -2,9 +2,8 @@
 //!
 //! `judge` applies the rules to a run, and `describe` makes a finding of each breach, with the words of `symptoms` and
 //! its `caveats`. `gathering` has the facts for its diagnosis, and `identity` compares it with `accept` and with earlier
-//! runs. The `register` files it, unless `merge` explains it by a known one.
-//! `contract` has the errors for a
-//! mistake in `--read`. `coverage` draws the conclusions from all experiments, and `upgrade` those for a deployment.
+//! runs. The `register` files it, unless `merge` explains it by a known one. `contract` has the errors for a mistake in
+//! `--read`. `coverage` draws the conclusions from all experiments, and `upgrade` those for a deployment.
 
 pub(super) mod caveats;
 pub(super) mod contract;

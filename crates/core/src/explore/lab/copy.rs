@@ -130,7 +130,7 @@ impl<'a> Lab<'a> {
         let (response, trace) = match (result, self.end_job()) {
             (_, true) => (Response::Unfinished, Trace::default()),
             (Err(_), _) => (Response::Refused, Trace::default()),
-            (Ok(later), _) => (later.trace.judge_cure(&cure), later.trace),
+            (Ok(later), _) => (cure.judge(&later.trace), later.trace),
         };
         seen.attempts.push(Attempt {
             took: began.elapsed(),

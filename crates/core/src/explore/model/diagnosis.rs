@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::script::Line;
+use super::script::{Line, Phase};
 use super::trace::Trace;
+use crate::event::Cause;
 
 /// The cause of a finding whose evidence fits none.
 pub(crate) const UNKNOWN: &str = "unknown";
@@ -56,6 +57,21 @@ pub(crate) enum Cure {
     Prepare,
     /// Follows a cure, as a contrast to a silent kill: a kill that closes the connections.
     Crash(String),
+}
+
+impl Cure {
+    /// `trace` is that of the run that has tried it.
+    pub fn judge(&self, trace: &Trace) -> Response {
+        let runs = trace.repetitions(Phase::Control);
+        let has_failures = runs.is_none_or(|runs| runs.failures > 0);
+        match trace.failure().map(|failure| failure.cause) {
+            // This run passes whatever its check says.
+            None if *self == Self::Nothing && has_failures => Response::Fails,
+            None => Response::Works,
+            Some(Cause::Config | Cause::Infrastructure) => Response::Refused,
+            Some(_) => Response::Fails,
+        }
+    }
 }
 
 /// A noun phrase.

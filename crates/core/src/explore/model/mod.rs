@@ -1,6 +1,6 @@
 //! The data of an exploration. Nothing here runs a command or knows a particular scenario or rule.
 //!
-//! The `stack` and its `settings` say what is explored, and the `topology` learns its map. A `survey` of the map gives
+//! The `stack` and its `settings` say what is explored, and the `topology` learns its `map`. A `survey` of the map gives
 //! each `target`, and the `request` rates them. An `experiment` is a scenario on its targets, or a `stage` of an upgrade.
 //! Its `steps` form a `script`, which runs as a `job` and leaves a `trace` and `output`. The `results` have the `advice`,
 //! and each finding has a `diagnosis` and an `identity`.
@@ -10,6 +10,7 @@ mod diagnosis;
 mod experiment;
 mod identity;
 mod job;
+mod map;
 mod output;
 mod request;
 mod results;
@@ -32,12 +33,13 @@ pub(super) use experiment::{
 };
 pub(super) use identity::Identity;
 pub(super) use job::{Job, JobEnd, Machines, Observation, Progress, Writes};
+pub(super) use map::Edge;
+pub use map::{Service, ServiceMap};
 pub(super) use output::Output;
 pub(super) use request::Request;
-pub(super) use results::{ACCEPTED_DIRECTORY, DIRECTORY, Edge, Evidence, hash, refuse};
+pub(super) use results::{ACCEPTED_DIRECTORY, DIRECTORY, Evidence, hash, refuse};
 pub use results::{
-    Delay, Exploration, Finding, NotCovered, Order, Service, ServiceMap, Severity, Since, Status,
-    Trial, Update, Upgrade,
+    Delay, Exploration, Finding, NotCovered, Order, Severity, Since, Status, Trial, Update, Upgrade,
 };
 pub(super) use script::{
     Block, FILL_VOLUMES, Line, Phase, Script, needs_memory_volumes, with_keys, write_one_or_list,

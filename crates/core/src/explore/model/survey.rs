@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use banquet_stack::compose::Outline;
 
-use super::results::{Service, ServiceMap};
+use super::map::{Service, ServiceMap};
 use super::target::{Cast, Extent, Target};
 use crate::timeline::work::WRITER;
 

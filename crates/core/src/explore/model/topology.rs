@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::Status;
 use banquet_sdk::monitor::{Ending, Protocol};
 
-use super::results::{Edge, Service, ServiceMap};
+use super::map::{Edge, Service, ServiceMap};
 use super::script::Phase;
 use super::settings::Settings;
 use super::stack::Stack;

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use banquet_sdk::Status;
 
-use super::diagnosis::{Cure, Response};
 use super::script::{Block, Line, Phase};
 use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::WarningCode;
@@ -164,20 +163,6 @@ impl Trace {
     /// The steps of a stored reproducer have none.
     pub fn has_phases(&self) -> bool {
         !self.steps.is_empty()
-    }
-
-    /// For the run that has tried `cure`.
-    pub fn judge_cure(&self, cure: &Cure) -> Response {
-        let has_failures = self
-            .repetitions(Phase::Control)
-            .is_none_or(|runs| runs.failures > 0);
-        match self.failure().map(|failure| failure.cause) {
-            // This run passes whatever its check says.
-            None if *cure == Cure::Nothing && has_failures => Response::Fails,
-            None => Response::Works,
-            Some(Cause::Config | Cause::Infrastructure) => Response::Refused,
-            Some(_) => Response::Fails,
-        }
     }
 
     pub fn last_phase(&self) -> Phase {

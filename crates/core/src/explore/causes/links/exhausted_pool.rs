@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "exhausted-pool",
     remedy: "Give the place in the pool back on every path, also when connecting or a call fails.",
     find,

@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 use crate::explore::model::Cure;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "late-reply",
     remedy: "Close a connection after a timeout, and do not give it back to the pool.",
     find,

@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "lost-session",
     remedy: "Subscribe again, and repeat any other setup, on each new connection.",
     find,

@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "no-reconnection",
     remedy: "Drop a connection after an error, and keep trying to open a new one, without a limit on the attempts.",
     find,

@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 use crate::explore::model::{Cure, Response};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "no-timeout",
     remedy: "Give each call a timeout. On a connection that only listens, send pings or turn on TCP keepalive.",
     find,

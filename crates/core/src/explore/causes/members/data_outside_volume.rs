@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts};
 use crate::explore::model::Cure;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "data-outside-volume",
     remedy: "Keep this data in a named volume or in a database, and check that the volume is at the path to which the program writes.",
     find,

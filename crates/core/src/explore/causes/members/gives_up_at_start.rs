@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "gives-up-at-start",
     remedy: "Keep trying at the start, and do not remember a failed first call. `depends_on` does not hold when a host restarts.",
     find,

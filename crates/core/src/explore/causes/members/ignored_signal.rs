@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "ignored-signal",
     remedy: "Let the program get the signal, with `exec` in its start script or with `init: true`, and handle it.",
     find,

@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts, Service};
 use crate::explore::model::Cure;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "stale-lock",
     remedy: "Use a lock that ends with its process or expires, such as `flock` or a lease.",
     find,

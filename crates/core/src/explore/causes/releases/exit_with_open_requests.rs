@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "exit-with-open-requests",
     remedy: "On SIGTERM, keep serving until the clients have left, finish the open requests, and close all else last.",
     find,

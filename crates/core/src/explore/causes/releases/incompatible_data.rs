@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Facts, Service};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "incompatible-data",
     remedy: "Change a format in two releases: first add the new form and read both, and remove the old one later. Never edit a migration that has run.",
     find,

@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 use crate::explore::model::INTERRUPTED_MIGRATION;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "interrupted-migration",
     remedy: "Apply a migration and the note that it was applied in one transaction, or make each step safe to repeat.",
     find,

@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "lost-volume",
     remedy: "Keep the name of the volume, or copy its data as a step of the upgrade.",
     find,

@@ -5,7 +5,7 @@ use crate::explore::causes::facts::{Blow, Facts};
 use crate::explore::model::Cure;
 use crate::timeline::work::ProblemKind;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "early-acknowledgement",
     remedy: "Acknowledge only when the data is safe: a store after it has written it to a volume, and a worker after it has stored the result.",
     find,

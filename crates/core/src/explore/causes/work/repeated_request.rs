@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 use crate::timeline::work::{Fate, MessageFault, ProblemKind};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "repeated-request",
     remedy: "Send the same idempotency key with each attempt, and let the server ignore a key that it has seen.",
     find,

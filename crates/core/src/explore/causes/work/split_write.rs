@@ -4,7 +4,7 @@ use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::Facts;
 use crate::timeline::work::ProblemKind;
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "split-write",
     remedy: "Store all effects in one transaction. For another store, write to an outbox in that transaction.",
     find,

@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Blow, Facts};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "two-leaders",
     remedy: "Let a leader acknowledge a write only when a majority has it, or stop taking writes when it loses its peers.",
     find,

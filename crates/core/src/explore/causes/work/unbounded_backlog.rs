@@ -3,7 +3,7 @@
 use crate::explore::causes::cause::{Cause, Explanation};
 use crate::explore::causes::facts::{Facts, Link};
 
-pub(in crate::explore::causes) static CAUSE: Cause = Cause {
+pub(crate) static CAUSE: Cause = Cause {
     word: "unbounded-backlog",
     remedy: "Take waiting work in batches of a limited size, and put aside a job that fails again and again.",
     find,

@@ -21,6 +21,7 @@ struct Run {
     struck: Sighting,
     /// The number of messages before the first `read`. Of later ones, only those with the id belong to the work.
     undisturbed: usize,
+    is_doubled: bool,
 }
 
 impl Trials<'_, '_> {
@@ -54,6 +55,7 @@ impl Trials<'_, '_> {
                 return Some(Run {
                     struck,
                     undisturbed,
+                    is_doubled: kind == ProblemKind::Doubled,
                 });
             }
             if kind != ProblemKind::Doubled || began.elapsed() > REPETITION_LIMIT {
@@ -90,7 +92,9 @@ fn compare(recording: &Recording, sightings: &[Sighting], run: &Run, point: Poin
             (position < run.undisturbed || name.follows_id()) && !(is_shifted && name.is_position())
         });
         if let Some(message) = find_clean_message(recording, &named) {
-            let fate = if delivered.insert(message) {
+            // A worker that lacks its job polls with the same messages again and again.
+            let is_work = run.is_doubled || named.names.iter().any(|name| name.follows_id());
+            let fate = if delivered.insert(message) || !is_work {
                 Fate::Passed
             } else {
                 Fate::Repeated
