@@ -79,7 +79,7 @@ fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
 #[test]
 fn named_read_is_part_of_the_identity_and_keeps_its_secret() {
     let reads = format!("{{charges: 'PGPASSWORD=battery-staple {READ}'}}");
-    let settings = format!("explore: {{read: {reads}, experiments: sweep-cut shop | bank}}");
+    let settings = format!("explore: {{read: {reads}, experiments: sweep-cut shop > bank}}");
     let project = fixture().file("kitchen.local.yml", &settings);
     project
         .kitchen("explore --fail-fast")

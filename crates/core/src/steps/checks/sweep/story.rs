@@ -93,7 +93,7 @@ fn compare(recording: &Recording, sightings: &[Sighting], run: &Run, point: Poin
         });
         if let Some(message) = find_clean_message(recording, &named) {
             // A worker that lacks its job polls with the same messages again and again.
-            let is_work = run.is_doubled || named.names.iter().any(|name| name.follows_id());
+            let is_work = run.is_doubled || sighting.message.has_id;
             let fate = if delivered.insert(message) || !is_work {
                 Fate::Passed
             } else {
