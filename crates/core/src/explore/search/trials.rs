@@ -65,6 +65,10 @@ impl Search<'_> {
         }
         results.not_covered.not_run = open.iter().map(Experiment::name).collect();
         open.retain(|next| next.stage.is_none() && !next.scenario.is_of_link());
+        if results.since.is_some() {
+            // A fault of several services also hits those that were left out.
+            open.retain(|next| next.cast.services().count() == 1);
+        }
         let services = open.iter().flat_map(|next| next.cast.services());
         results.not_covered.without_fault = services.cloned().collect();
         results
