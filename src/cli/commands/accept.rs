@@ -30,8 +30,9 @@ pub fn accept(args: &Accept) -> Result<Exit, CliError> {
     let mut out = mask::out();
     for (verb, findings) in [("Accepted", &added), ("Gone, and removed", &removed)] {
         for finding in findings {
+            let stem = safe(finding.reproducer.trim_end_matches(".yml"), false);
             writeln!(out, "{verb}: {}", safe(&finding.message, false))?;
-            writeln!(out, "  {}", safe(&finding.reproducer, false))?;
+            writeln!(out, "  {stem}.json\n  {stem}.yml")?;
         }
     }
     if added.is_empty() && removed.is_empty() {

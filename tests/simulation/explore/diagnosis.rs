@@ -101,3 +101,39 @@ fn accept_refuses_an_unknown_id_and_a_project_without_results() {
     sim.explore(|_| {});
     assert!(refuse(&sim).hints[0].contains("recovers/db/data-outside-volume"));
 }
+
+#[test]
+fn accepted_reproducer_that_fails_for_another_bug_does_not_hide_that() {
+    let mut sim = project(SETTINGS, &[NO_VOLUME]);
+    sim.explore(|_| {});
+    accept_all(&sim);
+    let base = sim.files().read("kitchen.yml");
+    sim.file("base/kitchen.yml", &base);
+    sim.since = Some("base".into());
+    let same = sim.edit("sleep 0.4", "sleep 0.3").explore(|_| {});
+    assert_eq!(
+        list_ids(&same),
+        ["accepted recovers/db/data-outside-volume"]
+    );
+
+    sim.edit(NO_VOLUME.1, NO_VOLUME.0);
+    let other = sim.edit(NO_RESTART.0, NO_RESTART.1).explore(|_| {});
+    assert_eq!((other.findings.len(), other.accepted.len()), (1, 0));
+    assert_eq!(other.findings[0].status, Status::New);
+}
+
+#[test]
+fn damaged_accepted_finding_is_refused_with_its_name() {
+    let mut sim = project(SETTINGS, &[NO_VOLUME]);
+    sim.explore(|_| {});
+    accept_all(&sim);
+    let stem = "kitchen-findings/recovers-db-data-outside-volume";
+    let refuse = |sim: &Simulation| accept(sim.files().path(), &[]).err().unwrap().message;
+    std::fs::remove_file(sim.files().path().join(format!("{stem}.yml"))).unwrap();
+    assert!(refuse(&sim).ends_with(&format!("lacks its reproducer {stem}.yml")));
+    sim.file(&format!("{stem}.json"), "{\n<<<<<<< HEAD\n");
+    assert_eq!(
+        refuse(&sim),
+        format!("read {stem}.json: it has a merge conflict")
+    );
+}

@@ -17,11 +17,13 @@ use super::command::DEADLINE;
 #[tokio::main(flavor = "current_thread", start_paused = true)]
 pub async fn run(
     project: SessionOptions,
+    since: Option<String>,
     change: impl FnOnce(&mut Options),
     progress: &RefCell<String>,
 ) -> Result<Exploration, Failure> {
     let (session, mut problems) = (Session::open(project.clone()).unwrap(), Problems::default());
-    let settings = Settings::read(session.configuration(), &mut problems);
+    let mut settings = Settings::read(session.configuration(), &mut problems);
+    settings.since = since;
     problems.finish(true).unwrap();
     let workspace = Workspace::open(
         project,

@@ -35,6 +35,8 @@ suites: [{name: a}, {name: b}, {name: c}]
 /// Runs commands in a project. It displays as a transcript of all its files and commands.
 #[derive(Default)]
 pub struct Simulation {
+    /// The value of `--since` for its explorations.
+    pub since: Option<String>,
     project: Option<(Directory, Machines)>,
     transcript: String,
     /// The calls that plugins got during the last command.
@@ -132,6 +134,7 @@ impl Simulation {
         let progress = Default::default();
         let results = exploration::run(
             command::session_options(directory.path(), machines, None),
+            self.since.clone(),
             change,
             &progress,
         );

@@ -70,7 +70,7 @@ pub fn accept(root: &Path, ids: &[String]) -> Result<Acceptance, Failure> {
         return Err(refuse(format!("the last exploration has no finding `{id}`")).with_hints(hint));
     }
     let mut acceptance = Acceptance::default();
-    let mut stored = list_accepted(root).map_err(refuse)?;
+    let mut stored = list_accepted(root)?;
     for finding in last
         .findings
         .iter()

@@ -113,7 +113,8 @@ impl CodeReader {
         let [first, second] = [first, second].map(|release| self.list(release, &top));
         let read = |code: &Code, name: &String| {
             let path = &code.get(name)?.path;
-            Some((std::fs::read_link(path).ok(), std::fs::read(path).ok()))
+            let (target, content) = (std::fs::read_link(path).ok(), std::fs::read(path).ok());
+            Some((target, content, os::is_executable(path)))
         };
         let names: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
         let differing = names

@@ -1,5 +1,8 @@
 //! `kitchen explore --since` and `kitchen accept`, as a pull request uses them.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
 use serde_json::{Value, json};
 
 use crate::compose::{ANCHORS, assert_nothing_is_left, free_port};
@@ -47,6 +50,27 @@ fn nothing_starts_if_no_service_differs() {
 
 #[needs("compose", "curl", "git")]
 #[test]
+fn mode_of_a_file_is_a_change() {
+    let project = project();
+    let script = project.path().join("worker/start");
+    fs::set_permissions(script, fs::Permissions::from_mode(0o755)).unwrap();
+    let ran = project.kitchen("explore --since base --budget 1s");
+    ran.prints("worker: code in /worker");
+}
+
+#[needs("compose", "curl", "git")]
+#[test]
+fn service_that_ends_at_each_start_is_the_suspect() {
+    let start = format!("mkdir /state || {{ echo cannot parse /state; exit 1; }}\n{SOUND}");
+    project()
+        .file("worker/start", &start)
+        .kitchen("explore --since base --fail-fast --experiment 'kill worker'")
+        .exits(10)
+        .prints("recovers/worker/torn-file (new)");
+}
+
+#[needs("compose", "curl", "git")]
+#[test]
 fn bug_of_a_changed_service_is_new_then_known_then_gone() {
     let project = project().file("worker/start", EXITS);
     let ran = project.kitchen("explore --since base --fail-fast --format json");
@@ -65,7 +89,7 @@ fn bug_of_a_changed_service_is_new_then_known_then_gone() {
 
     project.kitchen("accept").succeeds().prints("Accepted: ");
     // A build server has only what is committed.
-    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+    fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
     project
         .kitchen("explore --since base --experiment 'kill web'")
         .succeeds()

@@ -47,8 +47,8 @@ fn list_all(facts: &Facts) -> Vec<Cure> {
             .iter()
             .filter(|service| !facts.survives_restart(service));
         let mut cures: Vec<Cure> = stopped.map(|service| restart(service)).collect();
-        let killed = down.iter().filter(|own| own.blow == Some(Blow::Killed));
-        cures.extend(killed.map(|service| Cure::Replace(service.name.clone())));
+        let ended = facts.list_ended().filter(|own| own.down.is_some());
+        cures.extend(ended.map(|service| Cure::Replace(service.name.clone())));
         return cures;
     }
     let mut cures = vec![Cure::Nothing];

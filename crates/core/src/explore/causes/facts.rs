@@ -141,6 +141,12 @@ impl Facts {
         hit.next().filter(|_| hit.next().is_none())
     }
 
+    /// Those whose processes have ended on their machines. A program without a handler takes SIGTERM as a kill.
+    pub(super) fn list_ended(&self) -> impl Iterator<Item = &Service> {
+        self.list_hit(Blow::Killed)
+            .chain(self.list_hit(Blow::Stopped))
+    }
+
     pub(super) fn was_restarted(&self, name: &str) -> bool {
         let blow = self.service(name).and_then(|service| service.blow);
         blow.is_some_and(|blow| !matches!(blow, Blow::Silenced | Blow::Filled))

@@ -78,6 +78,8 @@ pub(super) fn diagnose(facts: &Facts, files: &[String]) -> (Diagnosis, Vec<Strin
         diagnosis.peer = found.peer;
         diagnosis.explanation = found.text;
         diagnosis.evidence = found.evidence;
+    } else {
+        diagnosis.evidence = suspects::describe(facts);
     }
     diagnosis.evidence.extend(cures::describe(facts));
     let suspect = suspects.first().and_then(|name| facts.service(name));

@@ -3,7 +3,7 @@
 use indexmap::IndexSet;
 
 use super::cures::{list_failing_servers, rank_links};
-use super::facts::{Blow, Facts};
+use super::facts::{Blow, Facts, Link};
 use crate::explore::model::Cure;
 
 pub(super) fn rank(facts: &Facts) -> Vec<String> {
@@ -14,8 +14,10 @@ pub(super) fn rank(facts: &Facts) -> Vec<String> {
         _ => {}
     }
     let services = || facts.services.iter();
-    let down = services().filter(|service| service.down.is_some());
-    suspects.extend(down.map(|service| &service.name));
+    let mut down: Vec<_> = services().filter(|own| own.down.is_some()).collect();
+    // The others may only be unhealthy without it.
+    down.sort_by_key(|service| !facts.survives_restart(service));
+    suspects.extend(down.iter().map(|service| &service.name));
     let strike = facts.find_strike();
     if let Some(message) = strike.map(|strike| strike.message) {
         suspects.extend([&message.client, &message.server]);
@@ -45,4 +47,16 @@ pub(super) fn rank(facts: &Facts) -> Vec<String> {
         .into_iter()
         .filter(|name| facts.service(name).is_some());
     members.cloned().collect()
+}
+
+/// The general evidence, in sentences.
+pub(super) fn describe(facts: &Facts) -> Vec<String> {
+    let services = facts.services.iter();
+    let down = services.filter_map(|own| Some(format!("{} {}.", own.name, own.down.as_ref()?)));
+    let failing = list_failing_servers(facts);
+    let failing = failing.map(|own| format!("{} answers, but keeps logging errors.", own.name));
+    let silent = facts.list_disturbed().filter_map(Link::describe_silence);
+    let strike = facts.find_strike();
+    let missing = strike.and_then(|strike| strike.describe_missing());
+    down.chain(failing).chain(silent).chain(missing).collect()
 }

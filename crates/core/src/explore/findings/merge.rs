@@ -192,6 +192,10 @@ impl Finding {
                 && self.rule == new.rule
                 && new.list_damages().is_subset(&self.list_damages());
         }
+        let has_suspects = self.find_cause().is_some() && !new.suspects.is_empty();
+        if has_suspects && self.suspects.first() != new.suspects.first() {
+            return false;
+        }
         if !own.broken.is_empty() {
             return new.includes(self) && own.broken == other.broken;
         }

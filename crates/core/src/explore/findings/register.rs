@@ -128,17 +128,9 @@ impl<'a> Register<'a> {
 
     /// Files a finding of an earlier run whose reproducer has failed again.
     pub fn file_again(&mut self, finding: Finding) {
-        if self
-            .results
-            .list_known()
-            .any(|known| known.repeats(&finding))
-        {
-            return;
-        }
         if self.stack.accepts(&finding) {
             return self.results.accepted.push(finding);
         }
-        self.show(Update::Found(finding.clone().into()));
         let findings = &mut self.results.findings;
         findings.push(finding);
         findings.sort_by_key(|finding| Reverse(finding.severity()));

@@ -7,7 +7,8 @@ use std::path::Path;
 use banquet_system::files::{if_exists, remove_if_exists, replace, with_extension};
 use serde::{Deserialize, Serialize};
 
-use crate::explore::model::{ACCEPTED_DIRECTORY, Exploration, Finding, Identity, Status};
+use crate::event::Failure;
+use crate::explore::model::{ACCEPTED_DIRECTORY, Exploration, Finding, Identity, Status, refuse};
 use crate::state::Format;
 
 const LARGEST_FILE: u64 = 16 << 20;
@@ -70,15 +71,23 @@ impl Accepted {
 }
 
 /// In the order of their names.
-pub(crate) fn list_accepted(root: &Path) -> io::Result<Vec<Accepted>> {
-    let files = if_exists(with_extension(&root.join(ACCEPTED_DIRECTORY), "json"))?;
+pub(crate) fn list_accepted(root: &Path) -> Result<Vec<Accepted>, Failure> {
+    let files = if_exists(with_extension(&root.join(ACCEPTED_DIRECTORY), "json"));
+    let files = files.map_err(|error| refuse(name_file(ACCEPTED_DIRECTORY, &error)))?;
     let mut files = files.unwrap_or_default();
     files.sort();
     let read = |file: &Path| {
         let stem = file.file_stem().unwrap_or_default().to_string_lossy();
         let path = format!("{ACCEPTED_DIRECTORY}/{stem}");
-        let mut accepted =
-            read_file(file).map_err(|error| name_file(&format!("{path}.json"), &error))?;
+        let hint = format!(
+            "Restore it, or delete {path}.json and {path}.yml. The next exploration can then find this bug again."
+        );
+        let mut accepted = read_file(file)
+            .map_err(|error| refuse(name_file(&format!("{path}.json"), &error)).hint(&hint))?;
+        if !file.with_extension("yml").is_file() {
+            let message = format!("an accepted finding lacks its reproducer {path}.yml");
+            return Err(refuse(message).hint(hint));
+        }
         accepted.finding.reproducer = format!("{path}.yml");
         Ok(accepted)
     };
@@ -87,6 +96,9 @@ pub(crate) fn list_accepted(root: &Path) -> io::Result<Vec<Accepted>> {
 
 fn read_file(file: &Path) -> io::Result<Accepted> {
     let json = banquet_system::text::read_lossy(file, LARGEST_FILE)?;
+    if json.lines().any(|line| line.starts_with("<<<<<<< ")) {
+        return Err(io::Error::other("it has a merge conflict"));
+    }
     Format::ACCEPTED_FINDING.check_json(json.as_bytes())?;
     let accepted: Accepted = serde_json::from_str(&json)?;
     // An entry without a service would accept too much.

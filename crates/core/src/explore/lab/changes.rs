@@ -74,7 +74,11 @@ pub(super) fn find_changes(
             .display()
             .to_string()
     };
-    since.unused_files = unused.iter().map(name).collect();
+    // With new settings, or with members that Compose does not know, these files have had their tests.
+    let mut suites = stack.suites().into_iter();
+    if !has_new_settings && suites.all(|suite| stack.outline.service_of(suite).is_some()) {
+        since.unused_files = unused.iter().map(name).collect();
+    }
     Ok(since)
 }
 

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::capacity::{LoadMeter, SAMPLE_TIME};
 use super::journal::Journal;
+use super::template::UNFINISHED_FILE;
 use super::workspace::plan_only_cluster;
 use crate::Session;
 use crate::config;
@@ -144,7 +145,13 @@ impl<'a> Lab<'a> {
     /// The file has its own setup, and gets the verdict of `kitchen test`.
     async fn replay(&self, stack: &Stack, path: &str) -> Result<Observation, Failure> {
         let template = &self.journal.workspace.find_site(stack).template;
-        let session = template.open_file(path).map_err(explain_refusal)?;
+        let session = template.open_file(path).map_err(|error| {
+            refuse(
+                explain_refusal(error)
+                    .message
+                    .replace(UNFINISHED_FILE, "it"),
+            )
+        })?;
         let mut clusters = session.matrix().clusters.iter();
         if !clusters.all(|cluster| cluster.name == stack.cluster.name) {
             return Err(refuse("it is for another cluster"));

@@ -100,7 +100,8 @@ impl Workspace {
             stack.since = Some(find_changes(word, &stack, compose, &own_files)?);
         }
         // These can name members that are gone, so they follow the check of the names.
-        let stored = list_accepted(&root).map_err(|error| Problem::error(error.to_string()))?;
+        let stored = list_accepted(&root)
+            .map_err(|failure| Problem::error(failure.message).help(failure.hints.join("\n")))?;
         let entries = stored.iter().flat_map(Accepted::list_entries);
         stack.settings.accept.extend(entries);
         Ok(Self {

@@ -1,6 +1,6 @@
 //! `returns`: no member stays down, or crashes in a loop.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banquet_sdk::Status;
@@ -56,6 +56,17 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
     let recovery = trace.repetitions(Phase::Recovery);
     let has_own_result = recovery.is_some() || !case.has_check();
     let mut members = trace.failed_members.clone();
+    if members.is_empty() && failure.cause != Cause::Converge {
+        // One that ends at once may never be seen to run.
+        let states = trace.last_states();
+        let is_stopped = |name: &&String| {
+            let state = states.get(name.as_str());
+            state.is_some_and(|state| state.status == Status::Stopped)
+        };
+        let stopped: BTreeSet<&String> =
+            case.experiment.cast.members().filter(is_stopped).collect();
+        members.extend(stopped.into_iter().cloned());
+    }
     let effect = match crashed.first_key_value() {
         Some((member, how)) => {
             members = crashed.keys().cloned().collect();

@@ -7,6 +7,7 @@ use super::copy::Task;
 use super::state::Search;
 use crate::event::Cause;
 use crate::explore::model::{Finding, JobEnd, Status, Trace};
+use crate::explore::rules::are_related;
 use crate::timeline::Observed;
 use crate::timeline::traffic::FaultClass;
 
@@ -53,12 +54,18 @@ impl Search<'_> {
     pub(super) fn finish_replay(&mut self, path: &str, end: JobEnd) {
         let failure = match end {
             JobEnd::Ran(seen) => match seen.trace.failure() {
-                None => return self.conclude_replay(path, Status::Gone),
+                None => {
+                    self.register.note(format!("The reproducer {path} passes."));
+                    let gone = self.take_earlier(path, Status::Gone);
+                    return self.register.results.gone.extend(gone);
+                }
                 Some(failure)
                     if matches!(failure.cause, Cause::Verify | Cause::Converge)
                         && has_fault(&seen.trace) =>
                 {
-                    return self.conclude_replay(path, Status::Known);
+                    self.failed_replays.push(path.into());
+                    let note = format!("The reproducer {path} still fails.");
+                    return self.register.note(note);
                 }
                 Some(failure) => failure.clone(),
             },
@@ -69,24 +76,47 @@ impl Search<'_> {
         self.register.note(note);
     }
 
-    fn conclude_replay(&mut self, path: &str, status: Status) {
-        let register = &mut self.register;
-        let earlier = &mut register.results.not_retested;
-        let Some(position) = earlier.iter().position(|own| own.reproducer == path) else {
-            return;
-        };
-        let finding = Finding {
-            status,
-            ..earlier.remove(position)
-        };
-        if status == Status::Gone {
-            register.note(format!("The reproducer {path} passes."));
-            register.results.gone.push(finding);
-        } else {
-            register.note(format!("The reproducer {path} still fails."));
-            register.file_again(finding);
+    /// Whether only the experiment `name` can tell if a reproducer fails for its old reason, or for another bug.
+    pub(super) fn explains_replay(&self, name: &str) -> bool {
+        let results = self.results();
+        results.not_retested.iter().any(|earlier| {
+            earlier.shown_by.contains_key(name)
+                && self.failed_replays.contains(&earlier.reproducer)
+                && !results.list_known().any(|own| has_replaced(own, earlier))
+        })
+    }
+
+    /// Files the earlier findings whose reproducers have failed, unless their experiments have given a newer diagnosis.
+    pub(super) fn conclude_replays(&mut self) {
+        for path in std::mem::take(&mut self.failed_replays) {
+            let results = self.results();
+            let mut earlier = results.not_retested.iter();
+            let is_replaced = earlier.any(|earlier| {
+                let mut found = results.list_known().chain(&results.unconfirmed);
+                earlier.reproducer == path && found.any(|own| has_replaced(own, earlier))
+            });
+            if !is_replaced && let Some(finding) = self.take_earlier(&path, Status::Known) {
+                self.register.file_again(finding);
+            }
         }
     }
+
+    fn take_earlier(&mut self, path: &str, status: Status) -> Option<Finding> {
+        let earlier = &mut self.register.results.not_retested;
+        let position = earlier.iter().position(|own| own.reproducer == path)?;
+        Some(Finding {
+            status,
+            ..earlier.remove(position)
+        })
+    }
+}
+
+/// Whether `new` is the `earlier` finding, or what its experiments show today.
+fn has_replaced(new: &Finding, earlier: &Finding) -> bool {
+    let mut experiments = new.shown_by.keys();
+    new.repeats(earlier)
+        || (are_related(&new.rule, &earlier.rule)
+            && experiments.any(|name| earlier.shown_by.contains_key(name)))
 }
 
 /// A failure before the first fault says nothing about the bug.

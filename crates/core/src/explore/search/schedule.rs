@@ -70,6 +70,9 @@ impl Search<'_> {
             if experiment.stage.is_some() {
                 return (false, is_second, 0, None);
             }
+            if self.explains_replay(&experiment.name()) {
+                return (false, false, 0, None);
+            }
             let chance = (experiment.scenario.chance)(Request(&results.request), &experiment.cast);
             let mut worth = chance * coverage.worth_of(experiment);
             if experiment.needs_unsaved_data() {

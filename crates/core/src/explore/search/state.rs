@@ -69,6 +69,7 @@ pub(crate) struct Search<'a> {
     pub(super) repeated: HashSet<String>,
     /// The reproducers of earlier runs that have got a copy.
     pub(super) replayed: HashSet<String>,
+    pub(super) failed_replays: Vec<String>,
     /// Each rule and service whose worst result is known.
     pub(super) settled: HashSet<(&'static str, String)>,
     pub(super) first_lengths: Vec<usize>,
@@ -102,6 +103,7 @@ impl<'a> Search<'a> {
             inquiries: Vec::new(),
             repeated: HashSet::new(),
             replayed: HashSet::new(),
+            failed_replays: Vec::new(),
             files: baseline.files,
             settled: HashSet::new(),
             first_lengths: baseline.first_lengths,

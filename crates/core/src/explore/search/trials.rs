@@ -55,7 +55,8 @@ impl Search<'_> {
     }
 
     /// Lists the experiments that did not run, and the services that only those would have hit.
-    pub fn into_results(self) -> Exploration {
+    pub fn into_results(mut self) -> Exploration {
+        self.conclude_replays();
         let mut open = self.list_open();
         let mut left_out = self.list_possible_faults();
         left_out.retain(|fault| !self.concerns_change(fault));

@@ -303,7 +303,14 @@ impl<'a, 'p> Fields<'a, 'p> {
 
     /// One command, a list of them, or a map by their names. Returns the names, if there are any, and the commands.
     pub fn named_commands(&mut self, key: &'static str) -> (Vec<String>, Vec<String>) {
-        let Some(map) = self.take(key).and_then(Node::as_map) else {
+        let node = self.take(key);
+        let mut items = node.and_then(Node::as_list).into_iter().flatten();
+        if let Some(item) = items.find(|item| item.as_map().is_some()) {
+            let form =
+                "a list of commands, or one map such as `{orders: ./orders, mails: ./mails}`";
+            return self.wrong(key, item, form).unwrap_or_default();
+        }
+        let Some(map) = node.and_then(Node::as_map) else {
             let mut commands = self.texts(key).unwrap_or_default();
             commands.retain(|command| !command.trim().is_empty());
             return (Vec::new(), commands);

@@ -14,9 +14,8 @@ const WORDS: &str = r"\block(ed|file)?\b|pid ?file|\.pid\b|already (running|in u
 
 fn find(facts: &Facts) -> Option<Explanation> {
     let mut killed = facts.list_hit(Blow::Killed);
-    killed.find_map(|service| {
-        find_in_server(facts, service).or_else(|| find_in_files(facts, service))
-    })
+    let in_server = killed.find_map(|service| find_in_server(facts, service));
+    in_server.or_else(|| facts.list_ended().find_map(|own| find_in_files(facts, own)))
 }
 
 fn find_in_server(facts: &Facts, client: &Service) -> Option<Explanation> {
@@ -46,7 +45,7 @@ fn find_in_files(facts: &Facts, service: &Service) -> Option<Explanation> {
         return None;
     }
     let text = format!(
-        "{name} finds a lock that its killed process has left, and takes it for that of a running one."
+        "{name} finds a lock that its last process has left, and takes it for that of a running one."
     );
     Some(Explanation::new(name, text).with([line]))
 }
