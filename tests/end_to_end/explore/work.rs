@@ -67,7 +67,7 @@ fn fixture_charges_twice_and_its_reproducer_passes_after_the_fix() {
     assert!(
         project
             .read("report.html")
-            .contains("a cut connection at message 3.")
+            .contains("A run with a cut connection at message 3 (")
     );
     assert_eq!(processes(&project), 0);
 

@@ -104,19 +104,19 @@ fn accept_refuses_an_unknown_id_and_a_project_without_results() {
 
 #[test]
 fn accepted_reproducer_that_fails_for_another_bug_does_not_hide_that() {
-    let mut sim = project(SETTINGS, &[NO_VOLUME]);
+    let mut sim = project(
+        "experiments: new-address db, rules: {recovers: 2s}",
+        &[OLD_ADDRESS],
+    );
     sim.explore(|_| {});
     accept_all(&sim);
     let base = sim.files().read("kitchen.yml");
     sim.file("base/kitchen.yml", &base);
     sim.since = Some("base".into());
     let same = sim.edit("sleep 0.4", "sleep 0.3").explore(|_| {});
-    assert_eq!(
-        list_ids(&same),
-        ["accepted recovers/db/data-outside-volume"]
-    );
+    assert_eq!(list_ids(&same), ["accepted recovers/app/old-address/db"]);
 
-    sim.edit(NO_VOLUME.1, NO_VOLUME.0);
+    sim.edit(OLD_ADDRESS.1, OLD_ADDRESS.0);
     let other = sim.edit(NO_RESTART.0, NO_RESTART.1).explore(|_| {});
     assert_eq!((other.findings.len(), other.accepted.len()), (1, 0));
     assert_eq!(other.findings[0].status, Status::New);
