@@ -10,7 +10,7 @@ use banquet_system::tasks::block_on_own_thread;
 use serde_json::{Value, json};
 
 use super::inputs::find_inputs;
-use super::model::{FileKind, Model};
+use super::model::{Build, FileKind, Model};
 use super::program::Program;
 use super::project::Project;
 use super::release::ProjectRelease;
@@ -90,10 +90,7 @@ impl Changes {
                 }
                 changes.unused_files.retain(|file| !file.starts_with(&path));
             }
-            let dockerfile = service
-                .build
-                .as_ref()
-                .map(|build| build.locate_dockerfile());
+            let dockerfile = service.build.as_ref().map(Build::locate_dockerfile);
             changes
                 .dockerfiles
                 .extend(dockerfile.and_then(|path| os::real_path(&path).ok()));

@@ -1,6 +1,6 @@
 //! Reads the facts for a diagnosis from a run that has failed, and from the cures that have followed it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::Status;
 
@@ -9,6 +9,7 @@ use super::upgrade::judge::read_changes;
 use crate::explore::causes::facts::{Blow, Facts, Flow, Link, Service, Work};
 use crate::explore::model::{
     Cure, Edge, Effect, Experiment, Observation, Phase, REDEPLOY, Severity, Side, Target, Trace,
+    Trial,
 };
 use crate::explore::rules::{LOOP_WORDS, STOPS, Symptom, list_crashed};
 use crate::explore::scenarios::{KILL, SILENT_KILL, START_ORDER};
@@ -105,11 +106,8 @@ impl Describer<'_> {
             .iter()
             .map(Experiment::name)
             .collect();
-        let has_result = |name: &&String| {
-            self.results
-                .find_trial(name)
-                .is_some_and(|own| own.has_result())
-        };
+        let has_result =
+            |name: &&String| self.results.find_trial(name).is_some_and(Trial::has_result);
         let tried = names.iter().filter(has_result);
         tried.map(|name| self.results.has_passed(name, rule)).min()
     }
@@ -235,7 +233,7 @@ impl Scene<'_> {
         let is_down = trace
             .last_states()
             .get(member)
-            .is_some_and(|own| own.ports.as_ref().is_some_and(|ports| ports.is_empty()));
+            .is_some_and(|own| own.ports.as_ref().is_some_and(BTreeSet::is_empty));
         is_down
             || trace.changes().any(|change| {
                 change.suite == member

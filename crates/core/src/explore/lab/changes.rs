@@ -75,7 +75,7 @@ pub(super) fn find_changes(
             .to_string()
     };
     // With new settings, or with members that Compose does not know, these files have had their tests.
-    let mut suites = stack.suites().into_iter();
+    let mut suites = stack.suites();
     if !has_new_settings && suites.all(|suite| stack.outline.service_of(suite).is_some()) {
         since.unused_files = unused.iter().map(name).collect();
     }

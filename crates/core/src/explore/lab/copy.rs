@@ -147,7 +147,7 @@ impl<'a> Lab<'a> {
         let template = &self.journal.workspace.find_site(stack).template;
         let session = template.open_file(path).map_err(|error| {
             refuse(
-                explain_refusal(error)
+                explain_refusal(&error)
                     .message
                     .replace(UNFINISHED_FILE, "it"),
             )
@@ -249,7 +249,7 @@ impl<'a> Lab<'a> {
         let template = &self.journal.workspace.find_site(stack).template;
         let session = template
             .open(&steps, has_memory_volumes)
-            .map_err(explain_refusal)?;
+            .map_err(|error| explain_refusal(&error))?;
         let mut plan = plan_only_cluster(&session, Command::Test, true).map_err(refuse)?;
         for task in &mut plan.tasks {
             if let Some(obstacle) = task.obstacles.first() {
@@ -454,7 +454,7 @@ impl<'a> Lab<'a> {
     }
 }
 
-fn explain_refusal(error: config::Error) -> Failure {
+fn explain_refusal(error: &config::Error) -> Failure {
     let first = error.problems.first();
     let failure = refuse(first.map_or("", |problem| &problem.message));
     failure.with_hints(first.and_then(|problem| problem.help.clone()))
