@@ -66,7 +66,7 @@ done >/dev/null 2>&1";
     explore(&project)
         .exits(10)
         .prints("keeps-waiting-work-queue-for-worker.yml")
-        .prints("A queue must write each job");
+        .prints("queue acknowledges data that it has only in memory");
 }
 
 /// The bank accepts a torn record only at the end of its log.
