@@ -32,6 +32,9 @@ pub fn accept(args: &Accept) -> Result<Exit, CliError> {
         for finding in findings {
             let stem = safe(finding.reproducer.trim_end_matches(".yml"), false);
             writeln!(out, "{verb}: {}", safe(&finding.message, false))?;
+            if !finding.id.is_empty() {
+                writeln!(out, "  Id: {}", safe(&finding.id, false))?;
+            }
             writeln!(out, "  {stem}.json\n  {stem}.yml")?;
         }
     }

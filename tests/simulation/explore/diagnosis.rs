@@ -130,10 +130,12 @@ fn damaged_accepted_finding_is_refused_with_its_name() {
     let stem = "kitchen-findings/recovers-db-data-outside-volume";
     let refuse = |sim: &Simulation| accept(sim.files().path(), &[]).err().unwrap().message;
     std::fs::remove_file(sim.files().path().join(format!("{stem}.yml"))).unwrap();
-    assert!(refuse(&sim).ends_with(&format!("lacks its reproducer {stem}.yml")));
-    sim.file(&format!("{stem}.json"), "{\n<<<<<<< HEAD\n");
-    assert_eq!(
-        refuse(&sim),
-        format!("read {stem}.json: it has a merge conflict")
-    );
+    assert!(refuse(&sim).starts_with(&format!("read {stem}.yml: ")));
+    for extension in ["yml", "json"] {
+        sim.file(&format!("{stem}.{extension}"), "{\n<<<<<<< HEAD\n");
+        assert_eq!(
+            refuse(&sim),
+            format!("read {stem}.{extension}: it has a merge conflict")
+        );
+    }
 }

@@ -87,7 +87,11 @@ fn bug_of_a_changed_service_is_new_then_known_then_gone() {
     let left_out = since["left_out"].as_array().unwrap();
     assert!(left_out.contains(&json!("kill other")) && !left_out.contains(&json!("kill web")));
 
-    project.kitchen("accept").succeeds().prints("Accepted: ");
+    project
+        .kitchen("accept")
+        .succeeds()
+        .prints("Accepted: ")
+        .prints("  Id: ");
     // A build server has only what is committed.
     fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
     project

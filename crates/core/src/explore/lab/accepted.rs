@@ -84,21 +84,25 @@ pub(crate) fn list_accepted(root: &Path) -> Result<Vec<Accepted>, Failure> {
         );
         let mut accepted = read_file(file)
             .map_err(|error| refuse(name_file(&format!("{path}.json"), &error)).hint(&hint))?;
-        if !file.with_extension("yml").is_file() {
-            let message = format!("an accepted finding lacks its reproducer {path}.yml");
-            return Err(refuse(message).hint(hint));
-        }
-        accepted.finding.reproducer = format!("{path}.yml");
+        let reproducer = format!("{path}.yml");
+        read_merged(&root.join(&reproducer))
+            .map_err(|error| refuse(name_file(&reproducer, &error)).hint(&hint))?;
+        accepted.finding.reproducer = reproducer;
         Ok(accepted)
     };
     files.iter().map(|file| read(file)).collect()
 }
 
-fn read_file(file: &Path) -> io::Result<Accepted> {
-    let json = banquet_system::text::read_lossy(file, LARGEST_FILE)?;
-    if json.lines().any(|line| line.starts_with("<<<<<<< ")) {
+fn read_merged(file: &Path) -> io::Result<String> {
+    let text = banquet_system::text::read_lossy(file, LARGEST_FILE)?;
+    if text.lines().any(|line| line.starts_with("<<<<<<< ")) {
         return Err(io::Error::other("it has a merge conflict"));
     }
+    Ok(text)
+}
+
+fn read_file(file: &Path) -> io::Result<Accepted> {
+    let json = read_merged(file)?;
     Format::ACCEPTED_FINDING.check_json(json.as_bytes())?;
     let accepted: Accepted = serde_json::from_str(&json)?;
     // An entry without a service would accept too much.
