@@ -108,8 +108,12 @@ fn reproducer_has_no_secret_and_still_runs() {
         .env("API_TOKEN", "correct-horse")
         .script("seed", seed)
         .file("kitchen.local.yml", settings);
-    project.kitchen("explore --fail-fast").exits(10);
-    let reproducer = project.read(".kitchen/explore/recovers-stop-store.yml");
+    let ran = project
+        .kitchen("explore --fail-fast --format json")
+        .exits(10);
+    let results: Value = serde_json::from_str(&ran.out).unwrap();
+    let path = results["findings"][0]["reproducer"].as_str().unwrap();
+    let reproducer = project.read(path);
     assert!(
         !reproducer.contains("horse") && !reproducer.contains("staple"),
         "{reproducer}"
@@ -118,9 +122,7 @@ fn reproducer_has_no_secret_and_still_runs() {
         reproducer.contains("%> ./seed <%") && !reproducer.contains("KITCHEN_SECRET_2"),
         "{reproducer}"
     );
-    let project = project
-        .env("FIXED", "1")
-        .env("KITCHEN_YAML", ".kitchen/explore/recovers-stop-store.yml");
+    let project = project.env("FIXED", "1").env("KITCHEN_YAML", path);
     project.kitchen("test").succeeds();
 
     let elsewhere = fixture().script("seed", seed).file("bug.yml", &reproducer);
