@@ -29,6 +29,8 @@ pub(crate) struct Facts {
     pub has_prepare: bool,
     /// How often the check has run for [`Link::now`], if it has failed each time.
     pub failed_checks: Option<u64>,
+    /// What the failing check prints.
+    pub error: Option<String>,
     pub services: Vec<Service>,
     pub links: Vec<Link>,
     pub work: Option<Work>,
@@ -125,7 +127,23 @@ pub(super) struct Strike<'a> {
     pub sweep: &'a Sweep,
 }
 
+fn quote_first<'a>(
+    speaker: &str,
+    mut lines: impl Iterator<Item = &'a String>,
+    pattern: &str,
+) -> Option<String> {
+    let pattern = RegexBuilder::new(pattern).case_insensitive(true).build();
+    let pattern = pattern.expect("the patterns of the causes are valid");
+    let line = lines.find(|line| pattern.is_match(line))?;
+    Some(quote_line(speaker, line))
+}
+
 impl Facts {
+    /// Quotes the error of the check if it matches `pattern`, in any case.
+    pub(super) fn quote_check(&self, pattern: &str) -> Option<String> {
+        quote_first("check", self.error.iter(), pattern)
+    }
+
     pub(super) fn service(&self, name: &str) -> Option<&Service> {
         self.services.iter().find(|service| service.name == name)
     }
@@ -230,20 +248,13 @@ impl Facts {
 impl Service {
     /// Quotes the latest of its last lines that match `pattern`, in any case.
     pub(super) fn quote_last(&self, pattern: &str) -> Option<String> {
-        self.quote_among(LAST_LINES, pattern)
+        let lines = self.lines.iter().rev().take(LAST_LINES);
+        quote_first(&self.name, lines, pattern)
     }
 
     /// The same for all of its new lines.
     pub(super) fn quote_any(&self, pattern: &str) -> Option<String> {
-        self.quote_among(usize::MAX, pattern)
-    }
-
-    fn quote_among(&self, count: usize, pattern: &str) -> Option<String> {
-        let pattern = RegexBuilder::new(pattern).case_insensitive(true).build();
-        let pattern = pattern.expect("the patterns of the causes are valid");
-        let mut lines = self.lines.iter().rev().take(count);
-        let line = lines.find(|line| pattern.is_match(line))?;
-        Some(quote_line(&self.name, line))
+        quote_first(&self.name, self.lines.iter().rev(), pattern)
     }
 }
 

@@ -81,6 +81,7 @@ impl Describer<'_> {
                 let runs = trace.repetitions(Phase::Control)?;
                 (runs.failures == runs.runs).then_some(runs.runs.into())
             }),
+            error: breach.error.clone(),
             has_prepare: self.stack.settings.prepare.is_some(),
             services: scene
                 .members

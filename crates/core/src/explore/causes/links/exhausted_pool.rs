@@ -14,7 +14,8 @@ const WORDS: &str = r"pool.{0,40}(exhaust|full|limit|timed? ?out|overflow|empty)
 fn find(facts: &Facts) -> Option<Explanation> {
     let client = facts.find_restarted()?;
     let link = *facts.list_lost_links(&client.name).first()?;
-    let line = client.quote_last(WORDS)?;
+    // Many services tell an error only to their caller.
+    let line = client.quote_last(WORDS).or(facts.quote_check(WORDS))?;
     let text = format!(
         "{} has had no free connection in its pool since its calls to {} failed.",
         link.client, link.server
