@@ -29,7 +29,7 @@ pub(crate) struct Facts {
     pub has_prepare: bool,
     /// How often the check has run for [`Link::now`], if it has failed each time.
     pub failed_checks: Option<u64>,
-    /// What the failing check prints.
+    /// The error message of the failing check.
     pub error: Option<String>,
     pub services: Vec<Service>,
     pub links: Vec<Link>,
