@@ -1,0 +1,1 @@
+explore: {outside: [cards, mail]}

@@ -1,0 +1,2 @@
+// A mail provider: each stored message counts as delivered.
+require('./provider').provide('messages');
