@@ -20,6 +20,8 @@ mod system;
 pub mod tap;
 pub mod tap_protocol;
 pub mod tcp_table;
+#[cfg(target_os = "linux")]
+pub mod usage;
 
 /// The program for the processor of this build. Empty if the build could not make it.
 pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));

@@ -25,6 +25,8 @@ mod tap;
 mod tap_protocol;
 #[cfg(target_os = "linux")]
 mod tcp_table;
+#[cfg(target_os = "linux")]
+mod usage;
 
 fn main() -> std::io::Result<()> {
     #[cfg(target_os = "linux")]

@@ -1,4 +1,4 @@
-//! Lists and signals the processes of one container, from the process namespace of its engine.
+//! Lists, measures and signals the processes of one container, from the process namespace of its engine.
 //! Only from there does SIGKILL reach the container's process 1.
 //!
 //! The kitchen calls [`answer`] itself if it may, and otherwise runs the helper with the arguments
@@ -33,7 +33,7 @@ pub fn serve(container: &str) -> io::Result<()> {
     }
 }
 
-/// Executes `list` or `signal NUMBER PROCESS…` for the container with this full id.
+/// Executes `list`, `usage` or `signal NUMBER PROCESS…` for the container with this full id.
 ///
 /// A line of the list has a process's id, parent, session, name and command line, with tabs between
 /// them. A process that has ended or is not in the container gets no signal.
@@ -43,12 +43,8 @@ pub fn answer(container: &str, request: &str) -> io::Result<String> {
     }
     let number = |text: &str| text.parse::<i32>().map_err(io::Error::other);
     match request.split(' ').collect::<Vec<_>>()[..] {
-        ["list"] => {
-            let entries = fs::read_dir("/proc")?.flatten();
-            let all = entries.filter_map(|it| it.file_name().to_str()?.parse().ok());
-            let own = all.filter(|process| is_inside(container, *process));
-            Ok(own.filter_map(describe).collect())
-        }
+        ["list"] => Ok(list_inside(container)?.filter_map(describe).collect()),
+        ["usage"] => crate::usage::describe(list_inside(container)?.map(i32::cast_unsigned)),
         ["signal", signal, ref processes @ ..] => {
             for process in processes {
                 send(container, number(process)?, number(signal)?)?;
@@ -57,6 +53,12 @@ pub fn answer(container: &str, request: &str) -> io::Result<String> {
         }
         _ => Err(io::Error::other("the request is unknown")),
     }
+}
+
+fn list_inside(container: &str) -> io::Result<impl Iterator<Item = i32>> {
+    let entries = fs::read_dir("/proc")?.flatten();
+    let all = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    Ok(all.filter(|process| is_inside(container, *process)))
 }
 
 /// Podman's monitor has a control group with the same id.

@@ -23,6 +23,10 @@ impl Setup {
     }
 }
 
+fn encode_hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 fn decode_hex(text: &str) -> Option<Vec<u8>> {
     let decode = |start: usize| u8::from_str_radix(text.get(start..start + 2)?, 16).ok();
     (0..text.len()).step_by(2).map(decode).collect()
@@ -37,7 +41,7 @@ pub enum Mode {
     Ask,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub enum Decision {
     Pass,
     /// Both sides get a reset in place of the message.
@@ -46,6 +50,12 @@ pub enum Decision {
     Hold(Duration),
     /// The message is lost, and the server looks dead to all its peers until the tap ends.
     Sever,
+    /// The message is lost, and the server gets a reset. The client gets these bytes and the end of the connection.
+    Answer(Vec<u8>),
+    /// The same without an answer: the connection stays open for the client until that gives up.
+    Swallow,
+    /// The reply passes, and the server gets its request once more on another connection.
+    Repeat,
 }
 
 pub enum Command {
@@ -64,6 +74,11 @@ impl Command {
             Self::Decide(connection, Decision::Pass) => format!("pass {connection}"),
             Self::Decide(connection, Decision::Cut) => format!("cut {connection}"),
             Self::Decide(connection, Decision::Sever) => format!("sever {connection}"),
+            Self::Decide(connection, Decision::Swallow) => format!("swallow {connection}"),
+            Self::Decide(connection, Decision::Repeat) => format!("repeat {connection}"),
+            Self::Decide(connection, Decision::Answer(bytes)) => {
+                format!("answer {connection} {}", encode_hex(bytes))
+            }
             Self::Decide(connection, Decision::Hold(limit)) => {
                 format!("hold {connection} {}", limit.as_millis())
             }
@@ -80,6 +95,9 @@ impl Command {
             ["pass", _] => Decision::Pass,
             ["cut", _] => Decision::Cut,
             ["sever", _] => Decision::Sever,
+            ["swallow", _] => Decision::Swallow,
+            ["repeat", _] => Decision::Repeat,
+            ["answer", _, bytes] => Decision::Answer(decode_hex(bytes)?),
             ["hold", _, millis] => Decision::Hold(Duration::from_millis(millis.parse().ok()?)),
             _ => return None,
         };
@@ -105,6 +123,10 @@ pub struct Message {
     pub is_continuation: bool,
     /// Empty unless its first word is a well-known one.
     pub verb: String,
+    /// Its first line, if that names HTTP/1. It can have a secret, so it must not be stored.
+    pub first_line: Vec<u8>,
+    /// Whether it is a reply to a request that [`Decision::Repeat`] can send again.
+    pub is_repeatable: bool,
 }
 
 pub enum Report {
@@ -157,6 +179,8 @@ impl Message {
             has_id: words.next()?.parse().ok()?,
             is_continuation: words.next()?.parse().ok()?,
             verb: words.next()?.into(),
+            first_line: decode_hex(words.next()?)?,
+            is_repeatable: words.next()?.parse().ok()?,
         })
     }
 
@@ -171,9 +195,12 @@ impl Message {
             has_id,
             is_continuation,
             verb,
+            first_line,
+            is_repeatable,
         } = self;
+        let first_line = encode_hex(first_line);
         format!(
-            "message {at} {connection} {client} {length} {shape} {is_reply} {has_id} {is_continuation} {verb}\n"
+            "message {at} {connection} {client} {length} {shape} {is_reply} {has_id} {is_continuation} {verb} {first_line} {is_repeatable}\n"
         )
     }
 }

@@ -11,6 +11,11 @@ use crate::{Context, Result, State, Status, async_trait};
 pub trait Monitoring: Send + Sync {
     /// A monitor for one instance. It does no work before its first reading.
     fn monitor(&self, effort: Effort) -> Box<dyn Monitor>;
+
+    /// Whether [`Monitor::read_usage`] works.
+    fn measures_usage(&self) -> bool {
+        false
+    }
 }
 
 /// How much time a monitor may spend on getting access to the machine's network.
@@ -33,6 +38,11 @@ pub trait Monitor: Send {
     ///
     /// An error means that not even the status is known.
     async fn read(&mut self, cx: &Context, state: &State) -> Result<Reading>;
+
+    /// What the programs of the machine use now, or `None` if it is off. It starts no counters.
+    async fn read_usage(&mut self, _cx: &Context, _state: &State) -> Result<Option<Usage>> {
+        Ok(None)
+    }
 
     /// The last lines that the main process or the console has printed, at most `count`.
     async fn last_lines(&mut self, _cx: &Context, _state: &State, _count: usize) -> Vec<String> {
@@ -82,6 +92,29 @@ impl Reading {
             traffic: Err("its driver counts no packets".into()),
         }
     }
+}
+
+/// What the programs of a machine use at one moment. Memory is in bytes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Usage {
+    /// Changes whenever the machine starts again.
+    pub epoch: u64,
+    /// The memory that they have written to, without files and shared memory.
+    pub memory: u64,
+    /// The private memory that they have asked the kernel for, whether they have used it or not.
+    pub reserved_memory: u64,
+    /// The limit of the machine, or else all memory of its host.
+    pub memory_limit: u64,
+    /// Those of all processes.
+    pub threads: u64,
+    /// `None` unless the machine has a limit of its own.
+    pub thread_limit: Option<u64>,
+    /// The open files and sockets of the process that has most.
+    pub files: u64,
+    /// The limit of that process.
+    pub file_limit: u64,
+    /// The server of each TCP connection that they have opened.
+    pub connections: Vec<SocketAddr>,
 }
 
 /// Why a machine or its main process has ended.

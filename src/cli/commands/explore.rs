@@ -40,6 +40,7 @@ Examples:
   kitchen explore --check ./smoke --fail-on any
   kitchen explore --check ./smoke --experiment 'kill db'   runs one experiment
   kitchen explore --write ./order --read ./list-orders     finds lost and doubled work
+  kitchen explore --write ./order --read ./list-orders --outside payments   with a mock of a provider
   kitchen explore --upgrade-from v1.4.0 --check ./smoke    tests an upgrade
   kitchen explore --since origin/main --check ./smoke      for a pull request
   kitchen explore --url http://localhost:8080/orders
@@ -69,6 +70,16 @@ pub struct Explore {
     /// write 'NAME: COMMAND' to give each a name
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     read: Vec<String>,
+    /// A second --write with the same id must be harmless, so try that too
+    #[arg(long)]
+    idempotent: bool,
+    /// These members or services are mocks of outside services: they get no faults and no findings, and their
+    /// clients get wrong answers first
+    #[arg(long, value_name = "MEMBERS", value_delimiter = ',')]
+    outside: Vec<String>,
+    /// Let these members or services call hosts outside of the cluster for each --write or check
+    #[arg(long, value_name = "MEMBERS", value_delimiter = ',')]
+    allow_outside: Vec<String>,
     /// Run these commands on MEMBER, which then gets no faults
     #[arg(long, value_name = "MEMBER")]
     from: Option<String>,
@@ -308,14 +319,17 @@ fn override_settings(settings: &mut Settings, args: Explore) {
     if args.check.is_some() || args.url.is_some() {
         (settings.check, settings.url) = (args.check, args.url);
     }
-    if !args.only.is_empty() {
-        settings.only = args
-            .only
-            .iter()
-            .flat_map(|it| it.split_whitespace())
-            .map(String::from)
-            .collect();
+    for (setting, names) in [
+        (&mut settings.only, args.only),
+        (&mut settings.outside, args.outside),
+        (&mut settings.allow_outside, args.allow_outside),
+    ] {
+        if !names.is_empty() {
+            let words = names.iter().flat_map(|name| name.split_whitespace());
+            *setting = words.map(String::from).collect();
+        }
     }
+    settings.idempotent |= args.idempotent;
     if !args.experiment.is_empty() {
         settings.experiments = args.experiment;
     }

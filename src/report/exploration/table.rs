@@ -6,6 +6,8 @@ use banquet_core::explore::{
     Exploration, Finding, ServiceMap, Severity, Trial, is_optional, list_faults,
 };
 use banquet_core::plan::and_more;
+use banquet_core::timeline::growth::Growth;
+use banquet_core::timeline::work::Message;
 use banquet_core::verdict::text::count_of;
 
 /// Each line has a result, a colon and its meaning. The terminal and the page each add how they mark a finding.
@@ -171,10 +173,21 @@ pub fn describe_trial(trial: &Trial) -> String {
     }
 }
 
+pub const GROWTH: &str = "Growth under steady work";
+
 pub fn describe_map(map: &ServiceMap) -> impl Iterator<Item = String> {
     map.services.iter().map(|service| {
         let servers = Vec::from_iter(map.servers_of(&service.name).cloned());
+        let own_hosts = service
+            .members
+            .iter()
+            .filter_map(|member| map.outside_hosts.get(member));
+        let hosts: BTreeSet<String> = own_hosts.flatten().cloned().collect();
+        let hosts: Vec<String> = hosts.into_iter().collect();
         let facts = [
+            service
+                .is_outside
+                .then(|| "stands in for an outside service".into()),
             (!service.entrances.is_empty() && !map.lacks_check)
                 .then(|| "used by the check (entrance)".into()),
             (service.members.len() > 1).then(|| format!("replicas {}", list(&service.members))),
@@ -183,6 +196,7 @@ pub fn describe_map(map: &ServiceMap) -> impl Iterator<Item = String> {
                 .as_ref()
                 .map(|_| "one does most of the work".into()),
             (!servers.is_empty()).then(|| format!("uses {}", list(&servers))),
+            (!hosts.is_empty()).then(|| format!("calls {} outside of the cluster", list(&hosts))),
         ];
         let facts = Vec::from_iter(facts.into_iter().flatten()).join("; ");
         if facts.is_empty() {
@@ -229,6 +243,12 @@ pub fn list_gaps(results: &Exploration) -> Vec<String> {
     for (name, reasons) in &gaps.messages {
         lines.push(format!("{name}: {}.", list(reasons)));
     }
+    let opaque: BTreeSet<String> = results
+        .request
+        .iter()
+        .filter_map(Message::describe_opacity)
+        .collect();
+    lines.extend(opaque.iter().map(|gap| format!("{gap}.")));
     if !gaps.not_run.is_empty() {
         let names = Vec::from_iter(gaps.not_run.iter().map(|it| format!("`{it}`")));
         lines.push(format!(
@@ -238,6 +258,14 @@ pub fn list_gaps(results: &Exploration) -> Vec<String> {
         ));
     }
     lines
+}
+
+/// The growth that is no finding.
+pub fn list_growth(results: &Exploration) -> Vec<String> {
+    if results.growth.iter().any(Growth::is_leak) {
+        return Vec::new();
+    }
+    results.growth.iter().map(Growth::to_string).collect()
 }
 
 /// The findings under their headings. An unconfirmed delay is only in the table of delays.

@@ -93,6 +93,10 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
             [],
         ));
     }
+    let growth = table::list_growth(results);
+    if !growth.is_empty() {
+        blocks.push(block(HEADING, table::GROWTH, growth));
+    }
     let gaps = [table::list_gaps(results), diagnosis::list_gaps(results)].concat();
     if !gaps.is_empty() {
         blocks.push(block(HEADING, "Not covered", gaps));

@@ -1,6 +1,6 @@
 //! The keys of kitchen.yml outside of steps and of plugins.
 
-use super::key::{Key, NAMES, PLATFORM_FILTER, Type, keys};
+use super::key::{Key, NAMES, PLATFORM_FILTER, Type, key, keys};
 
 /// The top level of a file, without [`SECTIONS`].
 pub(crate) const TOP: &[Key] = keys! {
@@ -118,6 +118,11 @@ pub(crate) const READS: Type = Type::Either(&[
 
 pub(crate) const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
 
+pub(crate) const ANSWERS: Key = key! {
+    /// The wrong answers to HTTP requests: statuses, and `html` for a page with status 200.
+    answers: Either(&[TEXT_OR_NUMBER, List(&TEXT_OR_NUMBER)]), default "429, 500 and 503, and `html` only after the work"
+};
+
 const EXPLORE: &[Key] = keys! {
     /// A command that runs once on new machines, for example to store data.
     prepare: Text;
@@ -129,6 +134,13 @@ const EXPLORE: &[Key] = keys! {
     write: Text;
     /// A command that prints the id of each effect of `write` on a line, or several such commands: a list, or a map by their names.
     read: READS;
+    /// Whether a second `write` with the same id must be harmless. Only then is it tried.
+    idempotent: Flag, default "false";
+    /// The members and services that stand in for services of others. They get no faults and no findings.
+    outside: NAMES;
+    /// The members and services that may call hosts outside of the cluster for each `write` or check.
+    allow_outside: NAMES;
+    ANSWERS;
     /// The member that runs all these commands.
     from: Text, default "the workstation";
     /// Tests the upgrade from this release, in place of the faults: a git ref, a directory, or `NAME=VALUE`.
@@ -177,6 +189,8 @@ const EXPLORE: &[Key] = keys! {
         once: LIMIT_OR_OFF, default "1s";
         /// Time for which several `read` commands may differ.
         agrees: LIMIT_OR_OFF, default "that of `keeps`";
+        /// Whether memory, open files, threads and connections must stop growing under steady work.
+        steady: Flag, default "true";
         /// Whether the new release must work after an upgrade.
         upgrades: Flag, default "true";
         /// Whether old and new members must work together.

@@ -7,12 +7,14 @@ use banquet_sdk::wording::time;
 use tokio::time::Instant;
 
 use super::findings::contract::{describe_page, refuse_commands};
+use super::first_writes::try_writes;
 use super::lab::copy::{FIRST_CHECK, FIRST_SETUP, Lab};
 use super::lab::journal::Journal;
+use super::outside::Guard;
 use super::scripts::writer::{PORT_WAIT, Writer};
 use super::search::state::Baseline;
 use crate::event::{Cause, Failure};
-use crate::explore::model::{Line, Observation, Phase, Topology, Trace};
+use crate::explore::model::{Line, Observation, Phase, Topology};
 use crate::explore::rules::list_crashed;
 use crate::timeline::Observed;
 
@@ -21,11 +23,6 @@ const RUNS: u32 = 10;
 const LENGTH: Duration = Duration::from_secs(3);
 /// The time for which the check must pass on new machines, if it has passed too early once.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
-
-/// With so few writes, a quick worker that seldom looks for jobs seems slow. So more follow if the budget allows it.
-const TIMED_WRITES: u32 = 12;
-const MAX_TIMED_WRITES: u32 = 80;
-const TIMING_BUDGET: Duration = Duration::from_secs(6);
 
 /// Also returns each member that has addressed a server outside of the cluster, with the port.
 pub(super) async fn measure<'a>(
@@ -37,6 +34,8 @@ pub(super) async fn measure<'a>(
     let (writer, topology) = (&mut baseline.writer, &mut baseline.topology);
     let mut runs = start_cluster(journal, lab, writer).await?;
     writer.usual_check = runs.last().map_or(Duration::ZERO, slowest_check);
+    let mut guard = Guard::default();
+    guard.examine(lab, writer, &runs).await?;
     refuse_redirects(journal, lab, writer).await?;
     let seen = repeat_check(journal, lab, writer).await?;
     writer.usual_check = slowest_check(&seen);
@@ -56,16 +55,15 @@ pub(super) async fn measure<'a>(
     }
     let setups = runs.len();
     runs.push(seen);
+    guard.examine(lab, writer, &runs).await?;
     if stack.work.is_some() {
-        let seen = time_writes(lab, writer, TIMED_WRITES).await?;
-        writer.write_messages = count_write_messages(lab, writer, &seen.trace).await;
-        topology.learn(&seen.trace);
-        runs.push(seen);
-        let count = TIMING_BUDGET.div_duration_f64(writer.piece_time) as u32;
-        if count >= 2 * TIMED_WRITES && !stack.is_upgrade() {
-            runs.push(time_writes(lab, writer, count.min(MAX_TIMED_WRITES)).await?);
-        }
+        baseline.damage = try_writes(journal, lab, writer, &mut guard, &mut runs).await?;
     }
+    for run in &runs[setups..] {
+        topology.learn(&run.trace);
+    }
+    topology.outside_hosts = guard.hosts;
+    runs.retain(|run| run.trace.failure().is_none());
     let usual_lines = runs.iter().flat_map(|run| run.output.shapes_before_fault());
     baseline.usual_lines.extend(usual_lines.cloned());
     // The setup may download packages.
@@ -90,32 +88,6 @@ impl Lab<'_> {
         let setup = writer.setup();
         self.run(name, writer.stack, Some(&setup), lines).await
     }
-}
-
-/// The messages of one `write`. The `workload` has also run `read`, which is therefore measured by itself.
-async fn count_write_messages(lab: &Lab<'_>, writer: &Writer<'_>, workload: &Trace) -> u64 {
-    let reads = lab
-        .continue_with("reads", writer, &[writer.read_once()])
-        .await;
-    let read_messages = reads.map_or(0, |seen| seen.trace.count_requests(Phase::Control));
-    let all = workload.count_requests(Phase::Control);
-    workload.work_reports().next().map_or(0, |(_, report)| {
-        let own = all.saturating_sub(read_messages * report.reads as u64);
-        own.div_ceil(report.written.max(1) as u64)
-    })
-}
-
-/// Measures the `piece_time` of `writer`, which decides the size of a burst.
-async fn time_writes(
-    lab: &Lab<'_>,
-    writer: &mut Writer<'_>,
-    count: u32,
-) -> Result<Observation, Failure> {
-    let lines = [writer.work_control(count as usize)];
-    let seen = lab.continue_with("writes", writer, &lines).await?;
-    let seen = require_pass(seen, writer, &[])?;
-    writer.piece_time = seen.trace.time_of(Phase::Control) / count;
-    Ok(seen)
 }
 
 /// Replaces the machines by those of the old release. The writer of `baseline` then starts clusters there.
@@ -281,7 +253,7 @@ async fn require_dependence(
 }
 
 /// `earlier` are the runs before it on the same machines.
-fn require_pass(
+pub(super) fn require_pass(
     seen: Observation,
     writer: &Writer<'_>,
     earlier: &[Observation],

@@ -20,7 +20,15 @@ impl Settings {
             return Self::default();
         };
         let mut places = BTreeMap::new();
-        for key in ["only", "from", "entrance", "replicas", "accept"] {
+        for key in [
+            "only",
+            "from",
+            "entrance",
+            "replicas",
+            "accept",
+            "outside",
+            "allow_outside",
+        ] {
             if let Some(node) = fields.take(key) {
                 add_places(node, config, &mut places);
             }
@@ -41,6 +49,10 @@ impl Settings {
             check: fields.command("check"),
             url: fields.text("url"),
             write: fields.command("write"),
+            idempotent: fields.flag("idempotent"),
+            outside: fields.words("outside").unwrap_or_default(),
+            allow_outside: fields.words("allow_outside").unwrap_or_default(),
+            answers: fields.answers(),
             from: fields.text("from"),
             check_timeout: fields.span("check_timeout"),
             budget: fields.span("budget"),

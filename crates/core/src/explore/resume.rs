@@ -129,6 +129,10 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
     };
     let rules: Vec<String> = rules.iter().map(describe_rule).collect();
     let work = String::from_iter(stack.work.iter().map(|keys| format!(" {keys}")));
+    let outside = match (&settings.outside[..], &settings.answers) {
+        ([], None) => String::new(),
+        chosen => format!(" {chosen:?}"),
+    };
     let upgrade = match &settings.upgrade_from[..] {
         [] => String::new(),
         words => format!(
@@ -137,7 +141,7 @@ fn describe_settings(stack: &Stack, part: Option<(usize, usize)>) -> String {
         ),
     };
     format!(
-        "({:?}, {:?}, {:?}, [{}], {:?}, {:?}, {part:?}){upgrade}{work}",
+        "({:?}, {:?}, {:?}, [{}], {:?}, {:?}, {part:?}){upgrade}{work}{outside}",
         stack.cluster.name,
         stack.check,
         settings.prepare,

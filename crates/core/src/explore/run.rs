@@ -154,6 +154,7 @@ async fn search(
         .collect();
     let writer = &baseline.writer;
     copies.prepare(journal, labs, writer, outside).await?;
+    let damage = baseline.damage.take();
     let inputs = (baseline, results.clone());
     let frame = (archive.started, journal.options.part);
     let mut search = Search::new(stack, inputs, &copies.conditions, frame);
@@ -166,7 +167,15 @@ async fn search(
     if stack.is_upgrade() && matches!(&result, Err(failure) if failure.cause == Cause::Config) {
         results.not_covered.not_run.clear();
     }
-    result
+    match damage {
+        Some(failure)
+            if results.list_known().next().is_none()
+                && !journal.options.stop.soon.is_cancelled() =>
+        {
+            Err(failure)
+        }
+        _ => result,
+    }
 }
 
 /// Returns the first failure. An engine that removes all copies at once can exceed the time limit of one

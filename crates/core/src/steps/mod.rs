@@ -5,7 +5,9 @@ pub(crate) mod blocks;
 pub(crate) mod checks;
 pub(crate) mod faults;
 pub(crate) mod lifecycle;
+mod steady;
 pub(crate) mod table;
+mod taps;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod work;

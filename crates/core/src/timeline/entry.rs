@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::checks::{Check, Fact};
+use super::growth::Growth;
 use super::members::{Means, MemberChange};
 use super::outline::{Outline, StepOutline};
 use super::service::{Availability, NamedOperation, Repetitions};
@@ -39,6 +40,8 @@ pub enum Observed {
     Availability(Box<Availability>),
     Repetitions(Box<Repetitions>),
     Work(Box<WorkReport>),
+    /// Of the leaks of one step, the one that explains the others comes first.
+    Growth(Box<Growth>),
     /// The operations by which the check of a workload shows its failure.
     NamedOperations {
         operations: Vec<NamedOperation>,

@@ -165,7 +165,7 @@ fn write_mark(sweep: &Sweep, message: &Message, fate: Fate) -> Option<String> {
     match fate {
         Fate::Passed => None,
         Fate::Repeated => Some("repeated".into()),
-        Fate::Struck if fault == MessageFault::Hold => Some(event),
+        Fate::Struck if fault == MessageFault::Hold || fault.needs_http() => Some(event),
         Fate::Struck => Some(format!("lost: {event}")),
     }
 }

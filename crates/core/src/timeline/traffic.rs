@@ -31,7 +31,19 @@ pub struct TrafficPeriod {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub outside: BTreeSet<(String, u16)>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub outside_calls: Vec<OutsideCall>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stale_calls: Vec<StaleCall>,
+}
+
+/// A member has sent data to a server outside of the cluster.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct OutsideCall {
+    pub client: String,
+    /// Its address and port.
+    pub server: String,
+    /// The messages, or the connections if that host is a client of the member too.
+    pub count: u64,
 }
 
 /// A member has tried to connect to an address that `server` has left.

@@ -5,7 +5,12 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+pub use super::message_fault::{Answer, MessageFault};
+
 const MAX_NAMED_PIECES: usize = 100;
+
+/// The labels of requests that may be HTTP, although the kitchen cannot read them.
+pub(crate) const OPAQUE_PROTOCOLS: [&str; 2] = ["TLS", "HTTP/2"];
 
 /// The client in a [`Message`] that comes from no member.
 pub(crate) const WRITER: &str = "(write)";
@@ -86,7 +91,7 @@ pub struct Sweep {
     pub messages: Vec<Message>,
     /// The number of points at which a fault was set.
     pub reached: usize,
-    /// Those among them at which the client has waited for a held reply to the end.
+    /// Those among them at which the client has waited for a reply to the end.
     pub outlasted: usize,
     /// The points and links that it has not covered, in words.
     pub gaps: Vec<String>,
@@ -126,6 +131,9 @@ pub struct Message {
     pub has_id: bool,
     /// Such as "reply to COMMIT". It has only well-known words.
     pub label: String,
+    /// Whether it is a request in plain HTTP/1, or the final reply to one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_http: bool,
 }
 
 /// One fault at one message.
@@ -134,38 +142,6 @@ pub struct Point {
     /// The position in [`Sweep::messages`], from 0.
     pub message: usize,
     pub fault: MessageFault,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum MessageFault {
-    Cut,
-    Hold,
-    KillClient,
-    KillServer,
-}
-
-impl MessageFault {
-    pub const ALL: [Self; 4] = [Self::Cut, Self::Hold, Self::KillClient, Self::KillServer];
-
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Cut => "cut",
-            Self::Hold => "hold",
-            Self::KillClient => "kill-client",
-            Self::KillServer => "kill-server",
-        }
-    }
-
-    /// A noun phrase.
-    pub fn describe(self, client: &str, server: &str) -> String {
-        match self {
-            Self::Cut => "a cut connection".into(),
-            Self::Hold => "a held reply".into(),
-            Self::KillClient => format!("a kill of {client}"),
-            Self::KillServer => format!("a kill of {server}"),
-        }
-    }
 }
 
 impl ProblemKind {
@@ -256,6 +232,18 @@ impl fmt::Display for Piece {
 }
 
 impl Message {
+    /// A clause about a request whose answer the kitchen cannot replace, although it may be HTTP.
+    pub fn describe_opacity(&self) -> Option<String> {
+        let Self {
+            client,
+            server,
+            label,
+            ..
+        } = self;
+        let is_opaque = OPAQUE_PROTOCOLS.contains(&label.as_str());
+        is_opaque.then(|| format!("{client} > {server} uses {label}, so it gets no wrong answers"))
+    }
+
     pub(crate) fn sender(&self) -> &str {
         if self.is_reply {
             &self.server

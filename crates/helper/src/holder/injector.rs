@@ -5,13 +5,14 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, UdpSocket};
 
-use crate::system::{open_raw, set_option};
+use crate::system::{SOL_SOCKET, open_raw, set_option};
 
 const AF_INET: i32 = 2;
 const AF_INET6: i32 = 10;
 const IPPROTO_IP: i32 = 0;
 const IPPROTO_IPV6: i32 = 41;
 const IPPROTO_RAW: i32 = 255;
+const SO_MARK: i32 = 36;
 const IP_MULTICAST_IF: i32 = 32;
 const IPV6_MULTICAST_IF: i32 = 17;
 
@@ -39,7 +40,13 @@ impl Injector {
         })
     }
 
-    /// Sends a whole IP packet, also to another host. The tap uses it for its resets.
+    /// Gives all its packets this mark of the firewall.
+    pub fn set_mark(&self, mark: u32) -> io::Result<()> {
+        let mut sockets = self.ipv6.iter().chain([&self.ipv4]);
+        sockets.try_for_each(|socket| set_option(socket, SOL_SOCKET, SO_MARK, &[mark]))
+    }
+
+    /// Sends a whole IP packet, also to another host.
     pub fn send_to(&self, packet: &[u8], address: IpAddr) -> io::Result<()> {
         let socket = match &self.ipv6 {
             Some(socket) if address.is_ipv6() => socket,

@@ -7,8 +7,10 @@ use std::mem::take;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use super::segment::{ACK, FIN, RST, Reset, SYN, Segment};
-use super::shape::Shape;
+use super::repetition::Request;
+use super::segment::{ACK, FIN, Forgery, RST, SYN, Segment, is_after};
+use super::shape::{Shape, find_http_line};
+use super::stand_in::StandIn;
 use crate::holder::queue::Packet;
 use crate::tap_protocol::{Command, Decision, Message, Mode, Report};
 
@@ -22,10 +24,14 @@ const MAX_WAITING: usize = 256;
 const MANY_CONNECTIONS: usize = 10_000;
 const MAX_SILENCE: Duration = Duration::from_secs(10);
 
+/// The packets that the tap sends have this mark, and pass its own queue.
+pub const OWN_MARK: u32 = 0xba91_0000;
+
 pub enum Effect {
     Accept(Packet),
     Drop(Packet),
-    Reset(Reset),
+    Send(Forgery),
+    Repeat(Request, SocketAddr),
     Report(Report),
 }
 
@@ -46,6 +52,9 @@ struct Connection {
     number: u64,
     is_to_own_server: bool,
     is_cut: bool,
+    stand_in: Option<StandIn>,
+    /// The last one, if it is plain HTTP and was seen in whole.
+    request: Option<Request>,
     /// The sequence numbers after the known bytes.
     request_end: Option<u32>,
     reply_end: Option<u32>,
@@ -97,7 +106,8 @@ impl Connections {
     }
 
     pub fn add_packet(&mut self, packet: Packet) {
-        let Some(segment) = Segment::parse(&packet.bytes, packet.length) else {
+        let segment = Segment::parse(&packet.bytes, packet.length);
+        let Some(segment) = segment.filter(|_| packet.mark != OWN_MARK) else {
             return self.effects.push(Effect::Accept(packet));
         };
         if self.is_severed {
@@ -119,6 +129,13 @@ impl Connections {
         } else if segment.payload_length > 0 && !self.known.contains_key(&ends) {
             self.add_connection(ends, (self.is_listening)(ends.local.port()));
         }
+        if let Some(connection) = self.known.get_mut(&ends)
+            && let Some(stand_in) = &mut connection.stand_in
+        {
+            return self
+                .effects
+                .extend(stand_in_for(stand_in, packet, &segment));
+        }
         let is_cut = self
             .known
             .get(&ends)
@@ -126,7 +143,7 @@ impl Connections {
         let is_acknowledgement = segment.payload_length == 0 && !segment.has_any(FIN | RST);
         if is_cut && !segment.has_any(RST) {
             self.effects
-                .extend([Effect::Drop(packet), Effect::Reset(segment.reset_sender())]);
+                .extend([Effect::Drop(packet), Effect::Send(segment.reset_sender())]);
         } else if self.waiting.contains_key(&ends) && !is_acknowledgement {
             self.add_behind_waiting(ends, packet, &segment);
         } else {
@@ -140,6 +157,8 @@ impl Connections {
             number: self.last_number,
             is_to_own_server,
             is_cut: false,
+            stand_in: None,
+            request: None,
             request_end: None,
             reply_end: None,
             turn: None,
@@ -149,9 +168,13 @@ impl Connections {
     }
 
     fn add_to_open(&mut self, ends: Ends, packet: Packet, segment: Segment) {
-        let connection = self.known.get_mut(&ends);
-        let message = connection
-            .and_then(|connection| connection.read_message(ends, &packet, &segment, &self.id));
+        let message = self.known.get_mut(&ends).and_then(|connection| {
+            let message = connection.read_message(ends, &packet, &segment, &self.id);
+            if self.mode != Mode::Ask || (!is_outgoing(&packet) && segment.has_any(FIN | RST)) {
+                connection.request = None;
+            }
+            message
+        });
         let Some(message) = message.filter(|_| self.mode != Mode::Rest) else {
             return self.effects.push(Effect::Accept(packet));
         };
@@ -204,7 +227,7 @@ impl Connections {
             segment.reset_sender()
         };
         self.effects
-            .extend([Effect::Drop(packet), Effect::Reset(reset)]);
+            .extend([Effect::Drop(packet), Effect::Send(reset)]);
     }
 
     pub fn apply(&mut self, command: Command) {
@@ -212,7 +235,7 @@ impl Connections {
             Command::Begin(mode, id) => self.begin(mode, id),
             Command::Decide(number, decision) => {
                 for ends in self.list_waiting(|waiting| waiting.connection == number) {
-                    self.decide(ends, decision);
+                    self.decide(ends, decision.clone());
                 }
             }
         }
@@ -238,6 +261,15 @@ impl Connections {
         let later = take(&mut waiting.later);
         match decision {
             Decision::Pass => self.effects.push(Effect::Accept(waiting.first)),
+            Decision::Repeat => {
+                let connection = self.known.get_mut(&ends);
+                let request = connection.and_then(|connection| connection.request.take());
+                self.effects
+                    .extend(request.map(|request| Effect::Repeat(request, ends.local)));
+                self.effects.push(Effect::Accept(waiting.first));
+            }
+            Decision::Answer(bytes) => self.take_over(ends, waiting, Some(bytes)),
+            Decision::Swallow => self.take_over(ends, waiting, None),
             Decision::Hold(limit) => {
                 waiting.is_held = true;
                 waiting.deadline = Instant::now() + limit;
@@ -249,8 +281,8 @@ impl Connections {
                     .and_modify(|connection| connection.is_cut = true);
                 self.effects.extend([
                     Effect::Drop(waiting.first),
-                    Effect::Reset(waiting.segment.reset_receiver()),
-                    Effect::Reset(waiting.segment.reset_sender()),
+                    Effect::Send(waiting.segment.reset_receiver()),
+                    Effect::Send(waiting.segment.reset_sender()),
                 ]);
             }
             Decision::Sever => {
@@ -264,6 +296,16 @@ impl Connections {
         for packet in later {
             self.add_packet(packet);
         }
+    }
+
+    fn take_over(&mut self, ends: Ends, lost: Waiting, answer: Option<Vec<u8>>) {
+        let (stand_in, packets) =
+            StandIn::take_over(&lost.segment, is_outgoing(&lost.first), answer);
+        if let Some(connection) = self.known.get_mut(&ends) {
+            connection.stand_in = Some(stand_in);
+        }
+        self.effects.push(Effect::Drop(lost.first));
+        self.effects.extend(packets.into_iter().map(Effect::Send));
     }
 
     fn release(&mut self, ends: Ends, has_client_given_up: bool) {
@@ -299,9 +341,22 @@ impl Connections {
     }
 }
 
-/// Sequence numbers wrap around.
-fn is_after(number: u32, other: u32) -> bool {
-    number.wrapping_sub(other).cast_signed() > 0
+/// No packet passes between the client and the real server any more.
+fn stand_in_for(stand_in: &mut StandIn, packet: Packet, segment: &Segment) -> Vec<Effect> {
+    let had_given_up = stand_in.has_client_given_up();
+    let replies = match is_outgoing(&packet) {
+        true if segment.has_any(RST) => Vec::new(),
+        true => vec![segment.reset_sender()],
+        false => stand_in.receive(segment),
+    };
+    let mut effects = vec![Effect::Drop(packet)];
+    effects.extend(replies.into_iter().map(Effect::Send));
+    if stand_in.has_client_given_up() && !had_given_up {
+        effects.push(Effect::Report(Report::Released {
+            has_client_given_up: true,
+        }));
+    }
+    effects
 }
 
 impl Connection {
@@ -332,6 +387,12 @@ impl Connection {
         let continued = self
             .turn
             .filter(|turn| turn.is_reply == is_reply && !has_paused);
+        let first_line = find_http_line(payload).filter(|_| continued.is_none());
+        if !is_reply {
+            let begun = first_line.map(|_| Request::begin_at(segment));
+            let request = begun.or(self.request.take());
+            self.request = request.and_then(|request| request.extend(segment, payload));
+        }
         if continued.is_some_and(|turn| turn.has_id || !has_id) {
             return None;
         }
@@ -348,6 +409,8 @@ impl Connection {
             is_reply,
             has_id,
             is_continuation: continued.is_some(),
+            first_line: first_line.unwrap_or_default().into(),
+            is_repeatable: is_reply && self.request.is_some(),
         })
     }
 }

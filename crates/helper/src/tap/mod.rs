@@ -1,15 +1,18 @@
 //! The tap: reports the messages of a member's TCP servers, and breaks a connection at one of them.
 //!
 //! All TCP packets of the member pass a queue (NFQUEUE). `segment` reads their headers, `connections` groups them
-//! into messages and decides their fate, and `shape` describes a message without its payload. `tap_protocol` has the
-//! lines that the tap exchanges with the kitchen. When its input ends, it releases its packets and deletes its rules.
+//! into messages and decides their fate, and `shape` describes a message without its payload. A `stand_in` answers in
+//! the server's place, and a `repetition` delivers a request again. `tap_protocol` has the lines that the tap exchanges
+//! with the kitchen. When its input ends, it releases its packets and deletes its rules.
 //!
 //! Docker runs it in a helper container, and the sandbox in a helper process.
 
 mod connections;
 mod kernel;
+mod repetition;
 mod segment;
 mod shape;
+mod stand_in;
 #[cfg(test)]
 mod tests;
 
@@ -22,13 +25,13 @@ use std::time::{Duration, Instant};
 use crate::holder::injector::Injector;
 use crate::holder::queue::{Packet, Queue, Verdict};
 use crate::tap_protocol::{Command, Report, Setup};
-use connections::{Connections, Effect};
+use connections::{Connections, Effect, OWN_MARK};
 use kernel::{Rules, is_listening};
 
 /// The number of packets that may be read and not yet handled.
 const BACKLOG: usize = 1024;
-/// An id behind so many bytes of a packet is not seen.
-const COPIED_BYTES: u32 = 4096;
+/// An id behind so many bytes of a packet is not seen, and a request in a larger packet cannot be repeated.
+const COPIED_BYTES: u32 = 16 << 10;
 /// How often held messages are checked for the end of their time.
 const TICK: Duration = Duration::from_millis(100);
 
@@ -58,6 +61,7 @@ fn run(
     let setup = lines.next().and_then(|line| Setup::parse(&line));
     let setup = setup.ok_or_else(|| io::Error::other("the first line is not a setup"))?;
     let injector = Injector::open()?;
+    injector.set_mark(OWN_MARK)?;
     let queue = Arc::new(Queue::bind_one_lane(setup.queue, COPIED_BYTES)?);
     let _rules = Rules::install(&setup.transactions, setup.removal)?;
 
@@ -106,8 +110,12 @@ fn handle_events(
             match effect {
                 Effect::Accept(packet) => queue.decide(&packet, Verdict::Accept)?,
                 Effect::Drop(packet) => queue.decide(&packet, Verdict::Drop)?,
-                // If a reset gets lost, the next packet of that side causes another one.
-                Effect::Reset(reset) => drop(injector.send_to(&reset.encode(), reset.to.ip())),
+                // If it gets lost, the next packet of that side causes another one.
+                Effect::Send(packet) => drop(injector.send_to(&packet.encode(), packet.to.ip())),
+                // A server may refuse the second request in any way.
+                Effect::Repeat(request, server) => {
+                    thread::Builder::new().spawn(move || drop(request.send_to(server)))?;
+                }
                 Effect::Report(report) => report.send(output)?,
             }
         }

@@ -1,10 +1,11 @@
-//! Reads the headers of a TCP packet, and writes resets.
+//! Reads the headers of a TCP packet, and writes packets in the name of either side.
 
 use std::net::{IpAddr, SocketAddr};
 
 pub const FIN: u8 = 1;
 pub const SYN: u8 = 2;
 pub const RST: u8 = 4;
+pub const PSH: u8 = 8;
 pub const ACK: u8 = 16;
 
 const TCP: u8 = 6;
@@ -24,11 +25,14 @@ pub struct Segment {
     pub payload_length: usize,
 }
 
-pub struct Reset {
+/// A packet that the tap sends.
+pub struct Forgery {
     pub from: SocketAddr,
     pub to: SocketAddr,
     pub sequence: u32,
     pub acknowledged: u32,
+    pub flags: u8,
+    pub payload: Vec<u8>,
 }
 
 fn read_array<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
@@ -75,8 +79,10 @@ impl Segment {
     }
 
     /// A reset counts only with the very number that its receiver expects next.
-    pub fn reset_receiver(&self) -> Reset {
-        Reset {
+    pub fn reset_receiver(&self) -> Forgery {
+        Forgery {
+            flags: RST | ACK,
+            payload: Vec::new(),
             from: self.from,
             to: self.to,
             sequence: self.sequence,
@@ -84,8 +90,10 @@ impl Segment {
         }
     }
 
-    pub fn reset_sender(&self) -> Reset {
-        Reset {
+    pub fn reset_sender(&self) -> Forgery {
+        Forgery {
+            flags: RST | ACK,
+            payload: Vec::new(),
             from: self.to,
             to: self.from,
             sequence: self.acknowledged,
@@ -94,7 +102,7 @@ impl Segment {
     }
 }
 
-impl Reset {
+impl Forgery {
     /// The kernel adds the checksum of an IPv4 header.
     pub fn encode(&self) -> Vec<u8> {
         let addresses = [self.from, self.to].map(|side| match side.ip() {
@@ -102,44 +110,43 @@ impl Reset {
             IpAddr::V6(address) => address.octets().to_vec(),
         });
         let addresses = addresses.concat();
+        let length = u16::from(TCP_HEADER) + self.payload.len() as u16;
+        let window = if self.flags & RST == 0 { u16::MAX } else { 0 };
         let mut tcp = [self.from.port(), self.to.port()]
             .map(u16::to_be_bytes)
             .concat();
         tcp.extend(self.sequence.to_be_bytes());
         tcp.extend(self.acknowledged.to_be_bytes());
-        tcp.extend([(TCP_HEADER / 4) << 4, RST | ACK, 0, 0]);
-        let summed = [&addresses[..], &[0, TCP, 0, TCP_HEADER], &tcp].concat();
-        tcp.extend(checksum(&summed).to_be_bytes());
+        tcp.extend([(TCP_HEADER / 4) << 4, self.flags]);
+        tcp.extend(window.to_be_bytes());
+        let pseudo_header = [&addresses[..], &[0, TCP], &length.to_be_bytes()].concat();
+        let sum = checksum(&[&pseudo_header[..], &tcp, &self.payload].concat());
+        tcp.extend(sum.to_be_bytes());
         tcp.extend([0, 0]);
-        let start: &[u8] = if self.to.is_ipv6() {
-            &[0x60, 0, 0, 0, 0, TCP_HEADER, TCP, HOP_LIMIT]
-        } else {
-            &[
-                0x45,
-                0,
-                0,
-                IPV4_HEADER + TCP_HEADER,
-                0,
-                0,
-                0,
-                0,
-                HOP_LIMIT,
-                TCP,
-                0,
-                0,
+        let start = if self.to.is_ipv6() {
+            [
+                &[0x60, 0, 0, 0],
+                &length.to_be_bytes()[..],
+                &[TCP, HOP_LIMIT],
             ]
+            .concat()
+        } else {
+            let total = (u16::from(IPV4_HEADER) + length).to_be_bytes();
+            [&[0x45, 0], &total[..], &[0, 0, 0, 0, HOP_LIMIT, TCP, 0, 0]].concat()
         };
-        [start, &addresses, &tcp].concat()
+        [&start[..], &addresses, &tcp, &self.payload].concat()
     }
 }
 
-/// RFC 1071, for an even number of bytes.
+/// Sequence numbers wrap around.
+pub fn is_after(number: u32, other: u32) -> bool {
+    number.wrapping_sub(other).cast_signed() > 0
+}
+
+/// RFC 1071.
 fn checksum(bytes: &[u8]) -> u16 {
-    let (words, _) = bytes.as_chunks();
-    let mut sum: u32 = words
-        .iter()
-        .map(|word| u32::from(u16::from_be_bytes(*word)))
-        .sum();
+    let read_word = |word: &[u8]| u16::from_be_bytes([word[0], word.get(1).copied().unwrap_or(0)]);
+    let mut sum: u32 = bytes.chunks(2).map(|word| u32::from(read_word(word))).sum();
     while sum > 0xffff {
         sum = (sum & 0xffff) + (sum >> 16);
     }

@@ -9,7 +9,7 @@ const ENDING: usize = 3;
 /// The start of a record of TLS 1.2 and 1.3 with application data. Its length follows.
 const TLS_RECORD: [u8; 3] = [0x17, 3, 3];
 
-/// The only words of a payload that leave the tap.
+/// The only words of a payload that are stored.
 const VERBS: &str = "GET POST PUT PATCH DELETE HEAD HTTP \
     SELECT INSERT UPDATE BEGIN START COMMIT ROLLBACK SAVEPOINT CREATE ALTER DROP WITH CALL FIND \
     SET SETEX SETNX DEL INCR EXPIRE HSET HGET HDEL SADD SREM ZADD ZREM MULTI EXEC EVAL EVALSHA \
@@ -45,10 +45,32 @@ impl Shape {
         let verb = words
             .first()
             .and_then(|word| find_verb(word).or_else(|| find_verb(&word[1..])));
+        let verb = is_http2(payload).then_some("HTTP/2").or(verb);
         Self {
             hash: hasher.finish(),
             verb: verb.unwrap_or_default(),
         }
+    }
+}
+
+/// The first line with its end, if it names HTTP/1. The kitchen parses it.
+pub fn find_http_line(payload: &[u8]) -> Option<&[u8]> {
+    const NAME: &[u8] = b"HTTP/1.";
+    let line = payload.split_inclusive(|byte| *byte == b'\n').next()?;
+    let last_word = line.rsplit(|byte| *byte == b' ').next()?;
+    (line.starts_with(NAME) || last_word.starts_with(NAME)).then_some(line)
+}
+
+/// Whether it is the preface of HTTP/2, or begins with a whole frame of headers on a stream of the client.
+fn is_http2(payload: &[u8]) -> bool {
+    const HEADERS: u8 = 1;
+    const END_HEADERS: u8 = 4;
+    match *payload {
+        [0, high, low, HEADERS, flags, 0, _, _, stream, ref rest @ ..] => {
+            let length = usize::from(u16::from_be_bytes([high, low]));
+            flags & END_HEADERS != 0 && stream % 2 == 1 && (1..=rest.len()).contains(&length)
+        }
+        _ => payload.starts_with(b"PRI * HTTP/2"),
     }
 }
 
@@ -86,6 +108,23 @@ mod tests {
     fn only_a_known_first_word_is_shown() {
         assert_eq!(Shape::of(b"AUTH select").verb, "");
         assert_eq!(Shape::of(b"*2\r\n$5\r\nlpush\r\n").verb, "LPUSH");
+    }
+
+    #[test]
+    fn http2_is_recognised_on_an_open_connection() {
+        assert_eq!(
+            Shape::of(b"\0\0\x02\x01\x04\0\0\0\x07\x83\x86").verb,
+            "HTTP/2"
+        );
+        assert_eq!(Shape::of(b"PRI * HTTP/2.0\r\n").verb, "HTTP/2");
+        assert_eq!(Shape::of(b"\0\0\0\x08\x04\xd2\x16\x2f").verb, "");
+    }
+
+    #[test]
+    fn only_a_line_of_http_leaves_the_tap() {
+        let line = find_http_line(b"POST /pay HTTP/1.1\r\nAuthorization: secret\r\n");
+        assert_eq!(line, Some(&b"POST /pay HTTP/1.1\r\n"[..]));
+        assert_eq!(find_http_line(b"AUTH secret\r\nGET / HTTP/1.1\r\n"), None);
     }
 
     #[test]

@@ -4,16 +4,17 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use super::connections::{Connections, Effect};
-use super::segment::{ACK, Reset};
+use super::segment::{ACK, FIN, Forgery, RST};
 use crate::holder::queue::Packet;
 use crate::tap_protocol::{Command, Report};
 
 const SERVER_PORT: u16 = 5432;
-const FLAGS_OFFSET: usize = 53;
 
 struct Wire {
     connections: Connections,
     now: Instant,
+    /// Those of the next packets.
+    flags: u8,
 }
 
 impl Wire {
@@ -21,6 +22,7 @@ impl Wire {
         let mut wire = Self {
             connections: Connections::new(|port| port == SERVER_PORT),
             now: Instant::now(),
+            flags: ACK,
         };
         assert_eq!(wire.order(command), "ready");
         wire
@@ -47,15 +49,15 @@ impl Wire {
     ) -> String {
         let [from, to] =
             ports.map(|port| SocketAddr::from(([0xfd00, 0, 0, 0, 0, 0, 0, port], port)));
-        let mut bytes = Reset {
+        let bytes = Forgery {
+            flags: self.flags,
+            payload: payload.into(),
             from,
             to,
             sequence,
             acknowledged,
         }
         .encode();
-        bytes[FLAGS_OFFSET] = ACK;
-        bytes.extend(payload.bytes());
         let interface = u32::from(to.port() == SERVER_PORT);
         self.connections.add_packet(Packet {
             lane: 0,
@@ -73,7 +75,19 @@ impl Wire {
         let describe = |effect| match effect {
             Effect::Accept(packet) => format!("accept {}", packet.id),
             Effect::Drop(packet) => format!("drop {}", packet.id),
-            Effect::Reset(reset) => format!("reset :{} at {}", reset.to.port(), reset.sequence),
+            Effect::Send(reset) if reset.flags & RST != 0 => {
+                format!("reset :{} at {}", reset.to.port(), reset.sequence)
+            }
+            Effect::Send(packet) if packet.flags & FIN != 0 => {
+                format!("end at {}", packet.sequence)
+            }
+            Effect::Send(packet) => format!(
+                "{:?} at {} for {}",
+                String::from_utf8_lossy(&packet.payload),
+                packet.sequence,
+                packet.acknowledged
+            ),
+            Effect::Repeat(_, server) => format!("repeat to :{}", server.port()),
             Effect::Report(Report::Message(_)) => "message".into(),
             Effect::Report(Report::Released {
                 has_client_given_up,
@@ -143,4 +157,63 @@ fn severed_server_hears_nothing() {
     wire.reply(500, "one");
     assert_eq!(wire.order("sever 1"), "drop 500, reset :40000 at 500");
     assert_eq!(wire.request(103, "GET"), "drop 103, reset :40000 at 500");
+}
+
+#[test]
+fn answer_takes_the_place_of_a_request_and_takes_its_body() {
+    let mut wire = Wire::new("ask ");
+    wire.request(100, "PUT");
+    assert_eq!(
+        wire.order("answer 1 6e6f"),
+        r#"drop 100, reset :5432 at 100, "no" at 500 for 103, end at 502"#
+    );
+    wire.order("rest ");
+    assert_eq!(
+        wire.request(103, "body"),
+        r#"drop 103, "no" at 500 for 107, end at 502"#
+    );
+}
+
+#[test]
+fn answer_takes_the_place_of_a_whole_reply() {
+    let mut wire = Wire::new("ask ");
+    wire.reply(500, "yes");
+    assert_eq!(
+        wire.order("answer 1 6e6f"),
+        r#"drop 500, reset :5432 at 103, "no" at 500 for 103, end at 502"#
+    );
+    assert_eq!(wire.reply(503, "more"), "drop 503, reset :5432 at 103");
+}
+
+#[test]
+fn swallowed_request_survives_keepalive_until_its_client_leaves() {
+    let mut wire = Wire::new("ask ");
+    wire.request(100, "PUT");
+    let acknowledgement = r#""" at 500 for 103"#;
+    assert_eq!(
+        wire.order("swallow 1"),
+        format!("drop 100, reset :5432 at 100, {acknowledgement}")
+    );
+    assert_eq!(
+        wire.request(102, ""),
+        format!("drop 102, {acknowledgement}")
+    );
+    assert_eq!(wire.request(103, ""), "drop 103");
+    wire.flags = FIN | ACK;
+    assert_eq!(
+        wire.request(103, ""),
+        r#"drop 103, "" at 500 for 104, released true"#
+    );
+}
+
+#[test]
+fn only_a_whole_request_is_repeated() {
+    for (body_at, expected) in [(116, "repeat to :5432, accept 500"), (120, "accept 500")] {
+        let mut wire = Wire::new("ask ");
+        wire.request(100, "PUT / HTTP/1.1\r\n");
+        wire.order("pass 1");
+        wire.request(body_at, "body");
+        wire.reply(500, "yes");
+        assert_eq!(wire.order("repeat 1"), expected);
+    }
 }

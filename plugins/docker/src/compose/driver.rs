@@ -366,6 +366,10 @@ impl Monitoring for Compose {
     fn monitor(&self, effort: Effort) -> Box<dyn Monitor> {
         Box::new(ServiceMonitor(self.docker.monitor(effort)))
     }
+
+    fn measures_usage(&self) -> bool {
+        true
+    }
 }
 
 fn lacks_inside(cx: &Context, service: Service, fault: &InsideFault) -> Option<Error> {

@@ -1,7 +1,7 @@
 //! Measures a service as a container, and adds whether it may exit.
 
 use banquet_macros::async_trait;
-use banquet_sdk::monitor::{Ending, Monitor, Reading};
+use banquet_sdk::monitor::{Ending, Monitor, Reading, Usage};
 use banquet_sdk::{Context, Result, State};
 use banquet_stack::compose::Lifetime;
 
@@ -22,6 +22,10 @@ impl Monitor for ServiceMonitor {
         reading.is_presumed_job =
             is_finished_job && service.lifetime == Lifetime::Unknown && !service.allow_exit;
         Ok(reading)
+    }
+
+    async fn read_usage(&mut self, cx: &Context, state: &State) -> Result<Option<Usage>> {
+        self.0.read_usage(cx, state).await
     }
 
     async fn last_lines(&mut self, cx: &Context, state: &State, count: usize) -> Vec<String> {

@@ -6,7 +6,7 @@ use super::launch::{Site, base_config, host_config};
 
 #[derive(Clone, Copy)]
 pub enum Task<'a> {
-    /// Lists and signals the processes of the container with this id, and no others.
+    /// Lists, measures and signals the processes of the container with this id, and no others.
     Processes { container: &'a str },
     /// Occupies addresses. It starts in `network`, and with `is_lasting` it outlives this process.
     Placeholder { network: &'a str, is_lasting: bool },
@@ -78,7 +78,8 @@ impl Task<'_> {
                     network_mode: Some("none".into()),
                     pid_mode: Some("host".into()),
                     userns_mode: Some("host".into()),
-                    cap_add: Some(vec!["KILL".into()]),
+                    // The second lets it count the open files of other users.
+                    cap_add: Some(vec!["KILL".into(), "DAC_READ_SEARCH".into()]),
                     ..base_config()
                 }),
                 ..ContainerCreateBody::default()

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banquet_macros::async_trait;
 use banquet_network::monitor::Probe;
-use banquet_sdk::monitor::{Effort, Ending, Monitor, Monitoring, Reading};
+use banquet_sdk::monitor::{Effort, Ending, Monitor, Monitoring, Reading, Usage};
 use banquet_sdk::{Context, Result, State, Status};
 use bollard::models::{ContainerInspectResponse, ContainerState};
 use tokio::time::Instant;
@@ -13,8 +13,10 @@ use super::{ending, network};
 use crate::containers::{boot, container, find, systemd};
 use crate::driver::Docker;
 use crate::engine::client::{ASK_AGAIN, Engine};
+use crate::helper::Session;
 use crate::networks::reach::Destination;
 use crate::networks::{addresses, namespace};
+use crate::power::processes::Processes;
 
 /// How long the engine may take to notice that the main process has ended.
 const EXIT_DELAY: Duration = Duration::from_secs(1);
@@ -27,6 +29,8 @@ struct ContainerMonitor {
     attachment: Option<Attachment>,
     /// The time of the last end, and its reason.
     last_end: (Option<String>, Option<Ending>),
+    /// The helper that reads the processes, with the id of its container.
+    process_helper: Option<(Option<String>, Session)>,
 }
 
 /// A container gets a new network stack at every start.
@@ -45,7 +49,12 @@ impl Monitoring for Docker {
             effort,
             attachment: None,
             last_end: (None, None),
+            process_helper: None,
         })
+    }
+
+    fn measures_usage(&self) -> bool {
+        true
     }
 }
 
@@ -82,6 +91,26 @@ impl Monitor for ContainerMonitor {
             Err(reason) => reading.traffic = Err(reason.clone()),
         }
         Ok(reading)
+    }
+
+    async fn read_usage(&mut self, cx: &Context, state: &State) -> Result<Option<Usage>> {
+        let engine = &self.connect(cx, state).await?;
+        let found = self.inspect(engine, cx, state).await?;
+        let Some(container) = found.filter(|found| status(found) == Status::Running) else {
+            return Ok(None);
+        };
+        let id = container.id.clone();
+        let helper = self.process_helper.take().filter(|(known, _)| *known == id);
+        let member = Destination {
+            reach: &self.driver.shared.reach,
+            engine,
+            identity: &cx.identity,
+            container,
+        };
+        let processes = Processes::with_helper(&member, helper.map(|(_, helper)| helper));
+        let usage = processes.measure().await?;
+        self.process_helper = processes.into_helper().map(|helper| (id, helper));
+        Ok(usage)
     }
 
     async fn last_lines(&mut self, cx: &Context, state: &State, count: usize) -> Vec<String> {

@@ -2,13 +2,16 @@
 //! itself if it may, and otherwise through a helper.
 
 use banquet_helper::frame::Kind;
+use banquet_network::monitor::parse_usage;
 use banquet_sdk::main_process::Role;
+use banquet_sdk::monitor::Usage;
 use banquet_sdk::values::parse_signal;
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::shell::container::REAPER;
 use tokio::sync::OnceCell;
 
 use crate::helper::{self, Session, Task};
+use crate::networks::addresses;
 use crate::networks::reach::Destination;
 
 const INITS: [&str; 6] = [
@@ -153,6 +156,34 @@ impl<'a> Processes<'a> {
             member,
             helper: OnceCell::new(),
         }
+    }
+
+    /// `helper` is that of an earlier value for the same container.
+    pub fn with_helper(member: &'a Destination<'a>, helper: Option<Session>) -> Self {
+        let helper = OnceCell::new_with(helper);
+        Self { member, helper }
+    }
+
+    pub fn into_helper(self) -> Option<Session> {
+        self.helper.into_inner()
+    }
+
+    pub async fn measure(&self) -> Result<Option<Usage>> {
+        let container = &self.member.container;
+        let Some(mut usage) = parse_usage(&self.ask("usage".into()).await?) else {
+            return Ok(None);
+        };
+        let to_limit = |number: i64| u64::try_from(number).ok().filter(|limit| *limit > 0);
+        if let Some(config) = &container.host_config {
+            let memory_limit = config.memory.and_then(to_limit);
+            usage.memory_limit = memory_limit.unwrap_or(usage.memory_limit);
+            usage.thread_limit = config.pids_limit.and_then(to_limit);
+        }
+        // They would be those of another container, or of the host.
+        if !addresses::has_own_network(container) {
+            usage.connections.clear();
+        }
+        Ok(Some(usage))
     }
 
     pub async fn list(&self) -> Result<Tree> {

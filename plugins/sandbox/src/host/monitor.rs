@@ -4,15 +4,19 @@
 use std::io;
 use std::net::Ipv4Addr;
 
+use banquet_helper::usage;
 use banquet_macros::async_trait;
-use banquet_network::monitor::{LocalStack, Probe};
-use banquet_sdk::monitor::{Effort, Ending, Endpoint, Flow, Monitor, Monitoring, Reading, Traffic};
+use banquet_network::monitor::{LocalStack, Probe, parse_usage};
+use banquet_sdk::monitor::{
+    Effort, Ending, Endpoint, Flow, Monitor, Monitoring, Reading, Traffic, Usage,
+};
 use banquet_sdk::{Context, Result, State, Status};
 
 use super::client::Helper;
 use super::driver::SandboxDriver;
 use super::group::Keeper;
 use super::keys;
+use super::processes::list_others;
 use super::state::{keeper_of, live_init, status_of};
 use crate::wire::Target;
 
@@ -28,6 +32,10 @@ impl Monitoring for SandboxDriver {
             helper: self.helper.clone(),
             probe: None,
         })
+    }
+
+    fn measures_usage(&self) -> bool {
+        true
     }
 }
 
@@ -55,6 +63,13 @@ impl SandboxMonitor {
 
 #[async_trait]
 impl Monitor for SandboxMonitor {
+    async fn read_usage(&mut self, _cx: &Context, state: &State) -> Result<Option<Usage>> {
+        let Some(init) = live_init(state) else {
+            return Ok(None);
+        };
+        Ok(parse_usage(&usage::describe(list_others(init.process))?))
+    }
+
     async fn read(&mut self, cx: &Context, state: &State) -> Result<Reading> {
         let address = state.address().and_then(|text| text.parse().ok());
         if let (Some(init), Some(address)) = (live_init(state), address) {

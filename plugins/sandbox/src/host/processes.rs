@@ -67,14 +67,16 @@ fn namespace(pid: u32) -> Option<PathBuf> {
     fs::read_link(format!("/proc/{pid}/ns/pid")).ok()
 }
 
-/// The names of the other processes in the PID namespace of `init`, each once.
+/// The other processes in the PID namespace of `init`.
+pub fn list_others(init: Process) -> impl Iterator<Item = u32> {
+    let inside = namespace(init.pid);
+    process_ids()
+        .filter(move |pid| inside.is_some() && *pid != init.pid && namespace(*pid) == inside)
+}
+
+/// Their names, each once.
 pub fn list_names(init: Process) -> Vec<String> {
-    let Some(inside) = namespace(init.pid) else {
-        return Vec::new();
-    };
-    let others =
-        process_ids().filter(|pid| *pid != init.pid && namespace(*pid).as_ref() == Some(&inside));
-    let names = others
+    let names = list_others(init)
         .filter_map(|pid| fs::read(format!("/proc/{pid}/comm")).ok())
         .map(|name| String::from_utf8_lossy(&name).replace(char::is_control, ""));
     BTreeSet::from_iter(names).into_iter().collect()

@@ -55,6 +55,8 @@ pub fn render(replay: &Replay, results: &Exploration) -> io::Result<String> {
                         None => (section("table", "What the cluster did under each fault", page.tables())),
                     }
                     @if !results.delays.is_empty() { (section("delays", "Delays", page.delays())) }
+                    @let growth = table::list_growth(results);
+                    @if !growth.is_empty() { (section("growth", table::GROWTH, bullets(growth))) }
                     (section("map", "Map", page.map()))
                     @if !results.request.is_empty() {
                         (section("request", "One piece of work", sequence::draw(&Sweep { messages: results.request.clone(), ..Sweep::default() })))

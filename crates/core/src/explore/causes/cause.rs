@@ -1,6 +1,7 @@
 //! Defines a cause.
 
 use super::facts::{Facts, Link};
+use crate::timeline::work::Message;
 
 pub(crate) struct Cause {
     pub word: &'static str,
@@ -33,6 +34,14 @@ impl Explanation {
         Self {
             peer: Some(link.server.clone()),
             ..Self::new(&link.client, text)
+        }
+    }
+
+    /// The client of `message` is the suspect.
+    pub fn on_message(message: &Message, text: String) -> Self {
+        Self {
+            peer: Some(message.server.clone()),
+            ..Self::new(&message.client, text)
         }
     }
 

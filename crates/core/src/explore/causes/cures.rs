@@ -30,8 +30,17 @@ fn list_contrasts(facts: &Facts) -> Vec<Cure> {
 }
 
 fn list_all(facts: &Facts) -> Vec<Cure> {
+    // The sweep has seen the cause.
+    if facts.find_endless_wait().is_some() {
+        return Vec::new();
+    }
     let restart = |service: &Service| Cure::Restart(service.name.clone());
-    let servers = || facts.services.iter().filter(|service| !service.is_job);
+    let servers = || {
+        facts
+            .services
+            .iter()
+            .filter(|service| !service.is_job && !service.is_outside)
+    };
     let down: Vec<&Service> = servers().filter(|own| own.down.is_some()).collect();
     let stale = facts.links.iter().filter(|link| link.old_address.is_some());
     let stale = stale.map(|link| Cure::Restart(link.client.clone()));
@@ -121,7 +130,9 @@ fn list_caches<'a>(facts: &'a Facts, client: &'a str) -> impl Iterator<Item = &'
     let links = facts.links.iter();
     let used = links.filter(move |link| link.client == client && link.is_in_use());
     let servers = used.filter_map(|link| facts.service(&link.server));
-    servers.filter(|server| server.blow.is_none() && server.is_store && !server.has_volume)
+    servers.filter(|server| {
+        server.blow.is_none() && server.is_store && !server.has_volume && !server.is_outside
+    })
 }
 
 /// A sentence for each cure that has a result.

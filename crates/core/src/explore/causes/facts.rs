@@ -4,7 +4,8 @@ use regex::RegexBuilder;
 
 use crate::explore::model::{Cure, Response};
 use crate::news::quote_line;
-use crate::timeline::work::{Message, MessageFault, ProblemKind, Sweep};
+use crate::timeline::growth::Growth;
+use crate::timeline::work::{Fate, Message, MessageFault, ProblemKind, Sweep};
 
 /// So many last lines of a service tell of the state in which it stays.
 const LAST_LINES: usize = 40;
@@ -34,6 +35,14 @@ pub(crate) struct Facts {
     pub services: Vec<Service>,
     pub links: Vec<Link>,
     pub work: Option<Work>,
+    /// Set if a fault at one message has caused the failure.
+    pub sweep: Option<Sweep>,
+    /// Whether writes have come at the same moment, without a fault.
+    pub has_racing_writes: bool,
+    /// Whether writes were repeated with the same id.
+    pub has_repeated_writes: bool,
+    /// All that has grown under steady work. The first explains the others.
+    pub growth: Vec<Growth>,
     /// In the order in which they were tried.
     pub cures: Vec<(Cure, Response)>,
 }
@@ -54,6 +63,9 @@ pub(crate) enum Blow {
 pub(crate) struct Service {
     pub name: String,
     pub blow: Option<Blow>,
+    /// Whether it stands in for a service of others.
+    pub is_outside: bool,
+    pub is_entrance: bool,
     /// Whether a request can lead to it.
     pub is_requested: bool,
     /// Whether it has no clients, and takes its work from a server.
@@ -115,8 +127,6 @@ pub(crate) struct Work {
     pub kind: ProblemKind,
     /// Whether a store has forgotten what `read` had shown.
     pub was_complete: bool,
-    /// Set if a fault at one message has done the damage.
-    pub sweep: Option<Sweep>,
 }
 
 /// A fault at one message.
@@ -228,7 +238,12 @@ impl Facts {
     }
 
     pub(super) fn find_strike(&self) -> Option<Strike<'_>> {
-        let sweep = self.work.as_ref()?.sweep.as_ref()?;
+        self.work.as_ref().and(self.find_any_strike())
+    }
+
+    /// Also if it has damaged no work.
+    pub(super) fn find_any_strike(&self) -> Option<Strike<'_>> {
+        let sweep = self.sweep.as_ref()?;
         let point = sweep.culprit?;
         Some(Strike {
             fault: point.fault,
@@ -236,6 +251,12 @@ impl Facts {
             message: sweep.messages.get(point.message)?,
             sweep,
         })
+    }
+
+    /// A request without an answer, on which its client was not seen to give up.
+    pub(super) fn find_endless_wait(&self) -> Option<Strike<'_>> {
+        let strike = self.find_any_strike();
+        strike.filter(|strike| strike.fault == MessageFault::Hang && strike.sweep.outlasted > 0)
     }
 
     /// A crash of the server is like a cut for its client, but the server may also have lost something itself.
@@ -312,6 +333,28 @@ impl Strike<'_> {
         };
         let first = find(true).or_else(|| find(false));
         first.filter(|position| messages[*position].is_reply)
+    }
+
+    /// The position of the request that was struck, or whose reply was.
+    pub(super) fn find_request(&self) -> Option<usize> {
+        let mut earlier = self.sweep.messages[..=self.position].iter();
+        earlier.rposition(|own| {
+            !own.is_reply && own.client == self.message.client && own.server == self.message.server
+        })
+    }
+
+    /// The positions of the messages that have followed it in the run with the fault. `None` if they were not recorded.
+    pub(super) fn list_later(&self) -> Option<Vec<usize>> {
+        let story = &self.sweep.story;
+        let struck = story
+            .iter()
+            .position(|passage| passage.fate == Fate::Struck)?;
+        Some(
+            story[struck + 1..]
+                .iter()
+                .map(|passage| passage.message)
+                .collect(),
+        )
     }
 
     pub(super) fn describe(&self) -> String {

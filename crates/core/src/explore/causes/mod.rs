@@ -1,12 +1,14 @@
 //! Names the cause of a finding. Nothing here touches a machine, or knows a particular software.
 //!
-//! Each `cause` is a pure function of the `facts`, in a file of its own below `links`, `members`, `work` or `releases`.
+//! Each `cause` is a pure function of the `facts`, in a file of its own below `links`, `members`, `work` or `releases`,
+//! or among the `leaks`.
 //! `cures` chooses what to try on the damaged cluster, `suspects` ranks the services if no cause fits, and `place` reads
 //! stack traces.
 
 mod cause;
 pub(super) mod cures;
 pub(super) mod facts;
+mod leaks;
 mod links;
 mod members;
 mod place;
@@ -18,11 +20,20 @@ mod work;
 
 use cause::Cause;
 use facts::Facts;
+use indexmap::IndexSet;
 
 use crate::explore::model::{Diagnosis, UNKNOWN};
 
 /// The first that fits counts, so one with more specific evidence comes before a more general one.
 static ALL: &[&Cause] = &[
+    &leaks::CONNECTIONS,
+    &leaks::FILES,
+    &leaks::THREADS,
+    &leaks::MEMORY,
+    &work::race::CAUSE,
+    &links::no_timeout::FOR_REQUEST,
+    &work::overtaken_request::CAUSE,
+    &work::ignored_error::CAUSE,
     &members::ignored_signal::CAUSE,
     &members::endless_shutdown::CAUSE,
     &links::no_failover::CAUSE,
@@ -55,8 +66,8 @@ static ALL: &[&Cause] = &[
 
 /// The values of `cause`.
 pub(super) fn list_words() -> Vec<&'static str> {
-    let words = ALL.iter().map(|cause| cause.word);
-    words.chain([UNKNOWN]).collect()
+    let words: IndexSet<&str> = ALL.iter().map(|cause| cause.word).collect();
+    words.into_iter().chain([UNKNOWN]).collect()
 }
 
 /// Also returns the suspects, the most likely first. `files` are the paths of the user's code.
@@ -67,10 +78,16 @@ pub(super) fn diagnose(facts: &Facts, files: &[String]) -> (Diagnosis, Vec<Strin
         ..Diagnosis::default()
     };
     let mut suspects = suspects::rank(facts);
-    if let Some((cause, found)) = ALL
+    let is_own = |name: &str| {
+        facts
+            .service(name)
+            .is_none_or(|service| !service.is_outside)
+    };
+    suspects.retain(|name| is_own(name));
+    let mut fitting = ALL
         .iter()
-        .find_map(|cause| Some((cause, (cause.find)(facts)?)))
-    {
+        .filter_map(|cause| Some((cause, (cause.find)(facts)?)));
+    if let Some((cause, found)) = fitting.find(|(_, found)| is_own(&found.suspect)) {
         suspects.retain(|other| *other != found.suspect);
         suspects.insert(0, found.suspect);
         diagnosis.cause = cause.word.into();

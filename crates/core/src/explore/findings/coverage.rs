@@ -46,6 +46,7 @@ impl Exploration {
         self.not_retested.extend(other.not_retested);
         self.forget_repeated();
         self.delays.extend(other.delays);
+        self.growth.extend(other.growth);
         self.experiments.extend(other.experiments);
         let gaps = &mut self.not_covered;
         gaps.not_run.extend(other.not_covered.not_run);
@@ -86,6 +87,7 @@ impl Exploration {
     /// The services that have had a fault of their own.
     pub fn list_hit_services(&self) -> BTreeSet<&String> {
         let faults = scenarios::list_faults(false).into_iter();
+        let faults = faults.filter(|fault| !scenarios::is_only_work(fault));
         let trials = faults.flat_map(|fault| self.list_trials(fault));
         let decided = trials.filter(|trial| trial.undecided.is_none());
         // Trials of release d0ead41d have only their target.
@@ -224,7 +226,7 @@ fn find_weakness(results: &Exploration, stack: &Stack) -> Option<WeakPass> {
         && results
             .experiments
             .iter()
-            .any(|own| own.variation != "idle")
+            .any(|own| own.variation != "idle" && !scenarios::is_only_work(&own.fault))
         && !results.experiments.iter().any(|trial| trial.noticed);
     match find_untried(results) {
         _ if results.error.is_some() || results.map.services.is_empty() => None,

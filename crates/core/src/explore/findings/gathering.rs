@@ -12,8 +12,9 @@ use crate::explore::model::{
     Trial,
 };
 use crate::explore::rules::{LOOP_WORDS, STOPS, Symptom, list_crashed};
-use crate::explore::scenarios::{KILL, SILENT_KILL, START_ORDER};
+use crate::explore::scenarios::{BURST, IN_SINGLE_FILE, KILL, REPEAT, SILENT_KILL, START_ORDER};
 use crate::news::News;
+use crate::timeline::growth::Growth;
 use crate::timeline::members::Change;
 use crate::timeline::work::MessageFault;
 use crate::timeline::{Period, list_links, traffic};
@@ -72,7 +73,7 @@ impl Describer<'_> {
                 Effect::Silences
                     | Effect::CutsLink
                     | Effect::SlowsLink
-                    | Effect::AtMessages(MessageFault::Hold)
+                    | Effect::AtMessages(MessageFault::Hold | MessageFault::Hang)
             ),
             leaves_dead_connections: last.fault() == SILENT_KILL.fault,
             tests_start_order: last.scenario.hazards.contains(&START_ORDER),
@@ -92,8 +93,12 @@ impl Describer<'_> {
             work: problem.map(|problem| Work {
                 kind: problem.kind,
                 was_complete: problem.pieces.iter().any(|piece| piece.was_complete),
-                sweep: sweep.cloned(),
             }),
+            sweep: sweep.cloned(),
+            has_racing_writes: last.fault() == BURST.fault
+                && last.variation() != IN_SINGLE_FILE.variation,
+            has_repeated_writes: last.fault() == REPEAT.fault,
+            growth: scene.list_growth(),
             cures: attempts
                 .map(|own| (own.cure.clone(), own.response))
                 .collect(),
@@ -115,6 +120,21 @@ impl Describer<'_> {
 }
 
 impl Scene<'_> {
+    /// With services in place of members.
+    fn list_growth(&self) -> Vec<Growth> {
+        let name = |suite: &String| {
+            let service = self.describer.survey.service_of(suite);
+            service.map_or(suite, |service| &service.name).clone()
+        };
+        let all = self.seen.trace.list_growth();
+        all.map(|growth| Growth {
+            member: name(&growth.member),
+            peer: growth.peer.as_ref().map(name),
+            ..growth.clone()
+        })
+        .collect()
+    }
+
     fn describe_service(&self, name: &str) -> Service {
         let Describer {
             stack,
@@ -146,6 +166,8 @@ impl Scene<'_> {
         Service {
             name: name.into(),
             blow: latest.find_map(|fault| find_blow(fault, name, members)),
+            is_outside: has(|own| own.is_outside),
+            is_entrance: has(|own| own.is_entrance),
             is_requested: has(|own| own.is_requested),
             is_worker: has(|own| !own.is_requested && !own.has_clients && !own.servers.is_empty()),
             is_job: target.is_none(),

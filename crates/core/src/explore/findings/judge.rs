@@ -4,9 +4,11 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use super::upgrade::judge::{doubt_stage, judge_stage, measure_stage};
-use crate::explore::model::{Experiment, Observation, Phase, Trace, Trial};
-use crate::explore::rules::{self, Purpose, Rule, Symptom};
+use crate::explore::model::{Cure, Experiment, Observation, Phase, Response, Stack, Trace, Trial};
+use crate::explore::rules::{self, Purpose, Rule, STEADY, Symptom, list_crashed};
+use crate::explore::scenarios::SOAK;
 use crate::explore::scripts::writer::Writer;
+use crate::timeline::work::ProblemKind;
 
 /// Why the run says nothing about `experiment`.
 pub(crate) fn find_doubt(experiment: &Experiment, trace: &Trace) -> Option<String> {
@@ -16,6 +18,40 @@ pub(crate) fn find_doubt(experiment: &Experiment, trace: &Trace) -> Option<Strin
     }
 }
 
+/// The reason, if a failure is not that of the user's own services.
+pub(crate) fn find_excuse(
+    stack: &Stack,
+    experiment: &Experiment,
+    seen: &Observation,
+) -> Option<String> {
+    let trace = &seen.trace;
+    trace.failure()?;
+    if let Some((mock, how)) = find_crashed_mock(stack, trace) {
+        return Some(format!("the outside service {mock} {how}"));
+    }
+    // A stock that is sold out or a quota that is used up looks the same, but no restart cures that.
+    let problem = trace
+        .work_problem()
+        .filter(|own| own.kind == ProblemKind::Unavailable)?;
+    let is_cured = seen
+        .attempts
+        .iter()
+        .any(|attempt| attempt.response == Response::Works && attempt.cure != Cure::Nothing);
+    let is_explained = is_cured || trace.find_leak().is_some() || !list_crashed(trace).is_empty();
+    let count = trace.failed_work()?.acknowledged;
+    (experiment.fault() == SOAK.fault && !is_explained).then(|| {
+        format!(
+            "after {count} writes, {}. If a stock or quota is used up, raise it",
+            problem.summary
+        )
+    })
+}
+
+fn find_crashed_mock(stack: &Stack, trace: &Trace) -> Option<(String, String)> {
+    let mut crashed = list_crashed(trace).into_iter();
+    crashed.find(|(member, _)| stack.is_outside(member))
+}
+
 /// The worst come first.
 pub(crate) fn find_symptoms(
     writer: &Writer<'_>,
@@ -23,7 +59,7 @@ pub(crate) fn find_symptoms(
     purpose: Purpose,
     trace: &Trace,
 ) -> Vec<Symptom> {
-    if find_doubt(experiment, trace).is_some() {
+    if find_doubt(experiment, trace).is_some() || find_crashed_mock(writer.stack, trace).is_some() {
         return Vec::new();
     }
     if let Some(stage) = &experiment.stage {
@@ -38,6 +74,10 @@ pub(crate) fn find_symptoms(
         Some(Symptom { rule, breach })
     };
     let mut symptoms: Vec<Symptom> = rules::ALL.iter().filter_map(judge).collect();
+    // A leak explains the failures that follow it.
+    if trace.find_leak().is_some() {
+        symptoms.retain(|symptom| symptom.rule.word == STEADY.word);
+    }
     // A delay that is allowed must not hide a related one that is not.
     symptoms.sort_by_key(|Symptom { rule, breach }| {
         let fails = writer.stack.settings.fails_on(rule.word, breach.severity);

@@ -89,7 +89,10 @@ mod tests {
         let mut lines = Vec::new();
         for rule in rules::ALL {
             assert_eq!(rule.damage.is_some(), rule.worst == Severity::Damage);
-            assert_eq!(rule.delay.is_none(), rule.is_about_work());
+            assert_eq!(
+                rule.delay.is_none(),
+                rule.is_about_work() || rule.word == rules::STEADY.word
+            );
             let word = rule.word;
             if rule.damage.is_some() {
                 lines.push(format!("{word}: {}", describe_damage(word, 19)));

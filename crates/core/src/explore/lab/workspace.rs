@@ -54,6 +54,10 @@ impl Workspace {
             let problem = Problem::error("`write` and `read` need each other");
             return Err(problem.help(help).into());
         }
+        if settings.idempotent && settings.write.is_none() {
+            let problem = Problem::error("`idempotent` is about `write`, which is missing");
+            return Err(problem.help("Add `--write` and `--read`.").into());
+        }
         let names = &settings.read_names;
         if let Some(name) = names
             .iter()

@@ -13,6 +13,9 @@ pub struct ServiceMap {
     /// Whether there is no check, so that the entrances are only a guess.
     #[serde(default)]
     pub lacks_check: bool,
+    /// The address and port of each server outside of the cluster, by the member that calls it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub outside_hosts: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// One member, or replicas of each other. The first member stands for the others.
@@ -28,6 +31,9 @@ pub struct Service {
     /// Whether a member of another service might take over its work.
     #[serde(default)]
     pub has_lookalike: bool,
+    /// Whether it stands in for a service of others.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_outside: bool,
 }
 
 /// A service and one that it connects to, which can be itself.

@@ -31,6 +31,13 @@ impl<'a> Request<'a> {
         chance * self.rate(|message| message.client == target.name && message.server == other.name)
     }
 
+    /// Whether the work uses plain HTTP on this link, as far as that is known.
+    pub fn may_have_http(self, Cast { target, other }: &Cast) -> bool {
+        let mut http = self.0.iter().filter(|message| message.is_http);
+        self.0.is_empty()
+            || http.any(|message| message.client == target.name && message.server == other.name)
+    }
+
     /// For a kill of the client of a link.
     pub fn rate_client(self, cast: &Cast) -> f64 {
         let calls = self.0.iter().filter(|message| !message.is_reply);
@@ -90,6 +97,7 @@ mod tests {
             is_reply: false,
             has_id: true,
             label: String::new(),
+            is_http: false,
         })
     }
 

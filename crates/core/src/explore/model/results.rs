@@ -15,6 +15,7 @@ use super::map::ServiceMap;
 use crate::event::{Cause, Failure};
 use crate::matrix::WeakPass;
 use crate::state::Format;
+use crate::timeline::growth::Growth;
 use crate::timeline::work::{Message, Piece, Sweep};
 use crate::verdict::text::count_of;
 
@@ -61,6 +62,9 @@ pub struct Exploration {
     /// The messages of one piece of work, if a sweep has run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub request: Vec<Message>,
+    /// What has grown under steady work, whether it is a leak or not.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub growth: Vec<Growth>,
     pub not_covered: NotCovered,
     pub warnings: Vec<WeakPass>,
     /// Why it ended early, or failed a gate.

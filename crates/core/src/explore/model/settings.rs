@@ -7,6 +7,7 @@ use super::identity::{Identity, is_plain_name};
 use super::results::Severity;
 use crate::config::Place;
 use crate::matrix::Replicas;
+use crate::timeline::work::Answer;
 
 /// The word of a rule, and its limit. `None` switches it off.
 pub(crate) type RuleChange = (&'static str, Option<Duration>);
@@ -28,6 +29,13 @@ pub struct Settings {
     pub(crate) read: Vec<String>,
     /// One for each of the reads, or none.
     pub(crate) read_names: Vec<String>,
+    /// Whether a second `write` with the same id must be harmless.
+    pub idempotent: bool,
+    /// The members that stand in for services of others.
+    pub outside: Vec<String>,
+    /// The members that may call hosts outside of the cluster for each piece of work.
+    pub allow_outside: Vec<String>,
+    pub(crate) answers: Option<Vec<Answer>>,
     pub from: Option<String>,
     pub upgrade_from: Vec<String>,
     pub upgrade_command: Option<String>,

@@ -148,6 +148,8 @@ impl Stack {
             .only
             .iter()
             .chain(&settings.entrance)
+            .chain(&settings.outside)
+            .chain(&settings.allow_outside)
             .chain(accepted);
         let groups = groups.filter(|name| !suites.iter().any(|suite| self.is_named(suite, name)));
         let replicas = settings.replicas.iter().flat_map(|table| table.0.values());
@@ -204,6 +206,12 @@ impl Stack {
     pub fn is_chosen(&self, member: &str) -> bool {
         let only = &self.settings.only;
         only.is_empty() || only.iter().any(|name| self.is_named(member, name))
+    }
+
+    /// Whether `member` stands in for a service of others.
+    pub(crate) fn is_outside(&self, member: &str) -> bool {
+        let mut names = self.settings.outside.iter();
+        names.any(|name| self.is_named(member, name))
     }
 
     /// The first host port of each mapping in the Compose files.

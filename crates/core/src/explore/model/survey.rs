@@ -31,6 +31,7 @@ impl Survey {
             servers: map.servers_of(&service.name).cloned().collect(),
             has_clients: map.has_clients(&service.name),
             is_entrance: !service.entrances.is_empty(),
+            is_outside: service.is_outside,
             is_store: map.servers_of(&service.name).next().is_none()
                 || has_volume(service, outline),
             is_requested: requested.contains(&service.name),
@@ -124,6 +125,18 @@ impl Survey {
         let mut casts = self.links_between_services();
         casts.extend(entrances.map(|entrance| Cast::two(&writer, entrance)));
         casts
+    }
+
+    /// The user's own services.
+    pub(crate) fn list_own(&self) -> impl DoubleEndedIterator<Item = &Target> {
+        self.services.iter().filter(|service| !service.is_outside)
+    }
+
+    /// One service that gets the writes. It names the experiments that have no fault.
+    pub(crate) fn entrance(&self) -> Vec<Cast> {
+        let entrance = self.list_own().find(|service| service.is_entrance);
+        let service = entrance.or_else(|| self.list_own().next_back());
+        service.map(Cast::one).into_iter().collect()
     }
 
     pub(crate) fn inner_services(&self) -> Vec<Cast> {

@@ -29,6 +29,8 @@ pub(crate) struct Target {
     pub servers: Vec<String>,
     pub has_clients: bool,
     pub is_entrance: bool,
+    /// Whether it stands in for a service of others.
+    pub is_outside: bool,
     /// Whether it may keep data by itself: it has a volume, or uses no other service.
     pub is_store: bool,
     /// Whether other replicas should hide its loss.

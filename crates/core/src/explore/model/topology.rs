@@ -36,6 +36,8 @@ pub(crate) struct Topology {
     pub not_measured: Names,
     /// The members without which the check has passed.
     pub dispensable: Names,
+    /// As in the map.
+    pub outside_hosts: BTreeMap<String, Names>,
 }
 
 impl Topology {
@@ -208,7 +210,9 @@ impl Topology {
 
     /// Two different services can have the same ports and peers, so traffic alone is not enough.
     fn are_replicas(&self, stack: &Stack, first: &String, second: &String) -> bool {
-        if let Some(table) = &stack.settings.replicas {
+        if stack.is_outside(first) != stack.is_outside(second) {
+            return false;
+        } else if let Some(table) = &stack.settings.replicas {
             return table.name_service(first) == table.name_service(second);
         }
         let services = stack.outline.service_of(first);
@@ -254,6 +258,7 @@ impl Topology {
         }
         let mut map = ServiceMap {
             lacks_check: stack.check.is_none(),
+            outside_hosts: self.outside_hosts.clone(),
             ..ServiceMap::default()
         };
         for group in groups {
@@ -266,6 +271,7 @@ impl Topology {
             map.services.push(Service {
                 busiest: self.name_busiest(stack, &name, &members),
                 has_lookalike: self.has_lookalike(stack, &group),
+                is_outside: group.iter().all(|member| stack.is_outside(member)),
                 entrances: entrances.cloned().collect(),
                 name,
                 members,

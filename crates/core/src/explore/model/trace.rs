@@ -8,6 +8,7 @@ use banquet_sdk::Status;
 use super::script::{Block, Line, Phase};
 use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::WarningCode;
+use crate::timeline::growth::Growth;
 use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::traffic::TrafficPeriod;
 use crate::timeline::work::{Problem, ProblemKind, Sweep, WorkReport};
@@ -239,6 +240,31 @@ impl Trace {
             Observed::Traffic(traffic) => Some(traffic),
             _ => None,
         })
+    }
+
+    /// How often each suite has called each server outside of the cluster.
+    pub fn count_outside_calls(&self) -> BTreeMap<(String, String), u64> {
+        let mut counts = BTreeMap::new();
+        for call in self.list_traffic().flat_map(|period| &period.outside_calls) {
+            if let Some(suite) = self.suite(&call.client) {
+                *counts
+                    .entry((suite.into(), call.server.clone()))
+                    .or_default() += call.count;
+            }
+        }
+        counts
+    }
+
+    pub fn list_growth(&self) -> impl Iterator<Item = &Growth> {
+        self.list_observed().filter_map(|observed| match observed {
+            Observed::Growth(growth) => Some(&**growth),
+            _ => None,
+        })
+    }
+
+    /// The one that explains the others.
+    pub fn find_leak(&self) -> Option<&Growth> {
+        self.list_growth().find(|growth| growth.is_leak())
     }
 
     pub fn list_observed(&self) -> impl Iterator<Item = &Observed> {

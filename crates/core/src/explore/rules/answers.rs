@@ -34,7 +34,7 @@ fn applies(case: &Case<'_>) -> bool {
     let is_behind_entrance = match experiment.scenario.effect {
         // The restart of the server shows the same hangs as an early start.
         Effect::Replaces | Effect::Reorders => false,
-        Effect::Overloads | Effect::Splits | Effect::AtMessages(_) => false,
+        Effect::Overloads | Effect::Splits | Effect::AtMessages(_) | Effect::Nothing => false,
         // A delay adds up over round trips. That is a hang only if it is small, and the check is quick.
         Effect::SlowsLink if !experiment.is_long() || case.steps.has_slow_check() => false,
         Effect::CutsLink | Effect::SlowsLink => cast.target.is_requested,

@@ -8,6 +8,7 @@ pub(super) mod promises;
 mod recovers;
 mod returns;
 mod rule;
+mod steady;
 mod stops;
 mod work;
 
@@ -16,6 +17,7 @@ pub(super) use fails_over::FAILS_OVER;
 pub(super) use recovers::RECOVERS;
 pub(super) use returns::{LOOP_WORDS, RETURNS, list_crashed};
 pub(super) use rule::{Breach, Case, Purpose, Rule, Symptom, describe_event};
+pub(super) use steady::STEADY;
 pub(super) use stops::STOPS;
 pub(super) use work::{KEEPS, ONCE};
 
@@ -28,6 +30,7 @@ pub(super) static ALL: &[&Rule] = &[
     &work::KEEPS,
     &work::ONCE,
     &work::AGREES,
+    &steady::STEADY,
 ];
 
 pub(crate) fn find(word: &str) -> Option<&'static Rule> {

@@ -15,21 +15,26 @@ mod kill;
 mod new_address;
 mod pair;
 mod pause;
+mod races;
 mod recreate;
 mod restart;
 mod silent_kill;
 mod slow;
+mod soak;
 mod sweep;
 pub(super) mod upgrade;
 mod waiting_work;
 mod while_starting;
+mod wrong_answers;
 
 pub(super) use early_start::START_ORDER;
 pub(super) use kill::KILL;
 pub(super) use new_address::NEW_ADDRESS;
+pub(super) use races::{BURST, IN_SINGLE_FILE, REPEAT};
 pub(super) use recreate::RECREATE;
 pub(super) use restart::RESTART;
 pub(super) use silent_kill::SILENT_KILL;
+pub(super) use soak::SOAK;
 pub(super) use sweep::SWEEP_CUT;
 
 use crate::explore::model::{Effect, FAILOVER, Scenario};
@@ -61,10 +66,17 @@ pub(super) static ALL: &[&Scenario] = &[
     &backlog::BACKLOG,
     &full_volume::FULL_VOLUME,
     &full_volume::RESTART_ON_FULL_VOLUME,
+    &races::BURST,
+    &races::IN_SINGLE_FILE,
+    &races::REPEAT,
+    &soak::SOAK,
     &sweep::SWEEP_CUT,
     &sweep::SWEEP_HOLD,
     &sweep::SWEEP_CLIENT,
     &sweep::SWEEP_SERVER,
+    &wrong_answers::SWEEP_ANSWER,
+    &wrong_answers::SWEEP_HANG,
+    &wrong_answers::SWEEP_TWICE,
 ];
 
 /// The words of the faults of members, or of links.
@@ -87,6 +99,12 @@ pub fn describe_fault(fault: &str) -> &'static str {
 pub(super) fn switches_off(fault: &str) -> bool {
     let mut own = ALL.iter().filter(|scenario| scenario.fault == fault);
     own.any(|scenario| scenario.effect == Effect::SwitchesOff)
+}
+
+/// Whether the experiments with this word in place of a fault only do work.
+pub(super) fn is_only_work(fault: &str) -> bool {
+    ALL.iter()
+        .any(|scenario| scenario.fault == fault && !scenario.has_fault())
 }
 
 /// Whether `fault` is tried only with `--write`, or only on a replicated store.

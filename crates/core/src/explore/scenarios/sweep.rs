@@ -53,7 +53,7 @@ pub(crate) static SWEEP_SERVER: Scenario = Scenario {
     ..SWEEP
 };
 
-const SWEEP: Scenario = Scenario {
+pub(super) const SWEEP: Scenario = Scenario {
     event: "at each message between {target} and {other}",
     casts: Survey::links_of_work,
     steps: write_sweep,
@@ -71,13 +71,26 @@ fn sweep_with_cuts(cast: &Cast) -> Experiment {
     Experiment::new(&SWEEP_CUT, Form::Plain, cast.clone())
 }
 
-fn write_sweep(experiment: &Experiment, _: Steps<'_>) -> Script {
+fn write_sweep(experiment: &Experiment, steps: Steps<'_>) -> Script {
     let Effect::AtMessages(fault) = experiment.scenario.effect else {
         return Script::default();
     };
     let Cast { target, other } = &experiment.cast;
+    let has_answers = matches!(fault, MessageFault::Refuse(_));
+    let faults = if has_answers {
+        vec!["refuse", "fail"]
+    } else {
+        vec![fault.word()]
+    };
+    let answers = steps
+        .stack
+        .settings
+        .answers
+        .as_ref()
+        .filter(|_| has_answers);
     let keys = json!({
-        "faults": [fault.word()],
+        "faults": faults,
+        "answers": answers.map(|answers| answers.iter().map(|answer| answer.to_word()).collect::<Vec<_>>()),
         "clients": (!target.members.is_empty()).then_some(&target.members),
         "servers": other.members,
         "hold": experiment.is_long().then(|| seconds(experiment.length())),

@@ -10,7 +10,7 @@ use crate::explore::model::{
     Experiment, Extent, Form, Line, PLAIN_UPGRADE, Phase, Rounds, Script, Severity, Stack, Steps,
     Target, lenient, seconds, sleep, wait_for_ports, with_keys,
 };
-use crate::explore::rules::{self, ANSWERS, Case, KEEPS, Purpose, RECOVERS, Rule, Symptom};
+use crate::explore::rules::{self, ANSWERS, Case, KEEPS, ONCE, Purpose, RECOVERS, Rule, Symptom};
 use crate::matrix::Replicas;
 
 const BRIEF: Duration = Duration::from_secs(2);
@@ -20,6 +20,8 @@ pub(crate) const PORT_WAIT: Duration = Duration::from_secs(20);
 const CONTROL_TIME: Duration = Duration::from_secs(70);
 /// The time in which clients take a replica back, before the next one gets the fault.
 const SETTLING_TIME: Duration = Duration::from_secs(10);
+/// Without a fault there is nothing to recover from, so a check that still fails after this time shows damage.
+const CHECK_AFTER_WORK: Duration = Duration::from_secs(10);
 /// An upgrade can be as much work as a first start, up to this time.
 const LONGEST_UPGRADE: Duration = Duration::from_secs(5 * 60);
 /// A sweep of the search gets this part of the budget, within these limits. A reproducer sweeps all of its link.
@@ -41,6 +43,8 @@ pub(crate) struct Writer<'a> {
     pub write_messages: u64,
     /// Those of the map.
     pub replicas: Replicas,
+    /// The user's own members that keep data.
+    pub stores: Vec<String>,
     pub port_wait: Duration,
     /// On new machines, the check must pass for this time.
     pub settling_time: Duration,
@@ -56,6 +60,7 @@ impl<'a> Writer<'a> {
             piece_time: Duration::ZERO,
             write_messages: 0,
             replicas: stack.cluster.replicas.clone(),
+            stores: Vec::new(),
             port_wait: PORT_WAIT,
             settling_time: Duration::ZERO,
         }
@@ -141,6 +146,15 @@ impl<'a> Writer<'a> {
             Some(_) => self.steps().probe(length, keys),
             None => sleep(length.max(BRIEF)),
         }])
+    }
+
+    /// The check must pass once more. Null if the writes were the check, or an upgrade is explored.
+    pub fn check_after_work(&self) -> Line {
+        let is_needed = !self.stack.is_checked_by_work() && !self.stack.is_upgrade();
+        let limit = seconds(self.stack.settings.check_timeout());
+        let keys = json!({"within": seconds(CHECK_AFTER_WORK), "count": 1, "limit": limit});
+        let probe = is_needed.then(|| self.steps().probe(Duration::ZERO, keys));
+        Phase::Health.line(probe.unwrap_or_default())
     }
 
     /// Runs the check while no member can answer.
@@ -287,6 +301,16 @@ impl<'a> Writer<'a> {
                 work["once"] = seconds(experiment.least_aftermath).into();
             }
         }
+        for keys in lines
+            .iter_mut()
+            .filter_map(|line| line.step.get_mut("workload"))
+        {
+            if let Some(steady) = keys.get_mut("steady") {
+                steady["stores"] = json!(self.stores);
+            } else if keys["together"] != 1 && !self.stores.is_empty() {
+                keys["servers"] = json!(self.stores);
+            }
+        }
         add_writers(&mut lines, experiment, work, self.piece_time);
         lines
     }
@@ -303,11 +327,19 @@ impl<'a> Writer<'a> {
         if rule.phase == Phase::Return && !settings.has_limit(rule) {
             limit = limit.max(Duration::from_secs(2 * self.setup_time.as_secs()));
         }
+        let mut patience = settings.patience(rule, limit);
+        if rule.word == RECOVERS.word
+            && !experiment.scenario.has_fault()
+            && !settings.has_limit(rule)
+        {
+            limit = limit.min(CHECK_AFTER_WORK);
+            patience = limit;
+        }
         Case {
             experiment,
             purpose,
             limit,
-            patience: settings.patience(rule, limit),
+            patience,
             steps: self.steps(),
             members_with_ports: self.members_with_ports(true),
             write_messages: self.write_messages,
@@ -349,6 +381,8 @@ impl<'a> Writer<'a> {
             // In the first setup, it also waits for the start of the cluster.
             if self.setup_time.is_zero() {
                 keys[RECOVERS.key] = seconds(self.stack.settings.start_timeout()).into();
+                // Only later writes can tell a race from a `read` that prints each id twice.
+                keys[ONCE.key] = false.into();
             }
             write_quickly(keys, count)
         });
@@ -395,7 +429,12 @@ impl<'a> Writer<'a> {
 
     fn arrange(&self, experiment: &Experiment, script: Script) -> Vec<Line> {
         let mut lines = Phase::Fault.lines(script.faults);
-        lines[0].comment = format!("The fault: {}.", experiment.describe());
+        let title = if experiment.scenario.has_fault() {
+            "The fault"
+        } else {
+            "The work"
+        };
+        lines[0].comment = format!("{title}: {}.", experiment.describe());
         if !script.repairs.is_empty() {
             lines.push(script.watch.unwrap_or_else(|| self.plain_watch(experiment)));
         }

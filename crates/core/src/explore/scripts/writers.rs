@@ -28,7 +28,13 @@ pub(crate) fn add_writers(
     let is_watched = !experiment.least_aftermath.is_zero();
     match experiment.scenario.writers {
         Writers::Own => {
-            for keys in lines.iter_mut().filter_map(|own| own.step.get_mut("sweep")) {
+            let steps = lines
+                .iter_mut()
+                .filter_map(|line| line.step.as_object_mut());
+            let own = steps
+                .flatten()
+                .filter(|(word, _)| ["sweep", "workload"].contains(&word.as_str()));
+            for (_, keys) in own {
                 *keys = with_keys(work.clone(), keys.take());
             }
         }

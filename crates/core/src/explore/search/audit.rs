@@ -174,7 +174,9 @@ impl Search<'_> {
 
     /// Fails if `trace` shows that a `--read` returns only a page, and asks for a test if it may.
     pub(super) fn look_for_page(&mut self, trace: &Trace) -> Result<(), Failure> {
-        if let Some(page) = trace.find_stalled_read() {
+        if trace.find_leak().is_some() {
+            return Ok(());
+        } else if let Some(page) = trace.find_stalled_read() {
             self.pages.entry(page).or_insert(false);
         }
         match trace.work_problem() {

@@ -1,6 +1,7 @@
 //! Tries the candidates of each inquiry on new machines, and makes the simplest one that fails the reproducer.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use tokio::time::Instant;
 
@@ -13,7 +14,7 @@ use super::variants::{list_harsher, repeat, with_real_length};
 use crate::explore::findings::caveats::list_caveats;
 use crate::explore::findings::judge::{find_doubt, find_symptoms};
 use crate::explore::model::{
-    Experiment, Finding, JobEnd, Observation, Phase, Rounds, Severity, Trace,
+    Experiment, Finding, JobEnd, Observation, Phase, Rounds, Severity, Trace, hash,
 };
 use crate::explore::rules::{Purpose, Symptom};
 use crate::timeline::work::ProblemKind;
@@ -71,13 +72,13 @@ impl Search<'_> {
         let Symptom { rule, breach } = &inquiry.suspicion.symptom;
         let mut findings = self.results().findings.iter();
         let is_decisive = findings.all(|known| Some(&known.reproducer) == inquiry.filed.as_ref());
-        let may_end_late =
-            candidate.role == Role::Suspect && (is_decisive || !rule.is_about_work());
+        let is_needed = candidate.role <= Role::Suspect;
+        let may_end_late = is_needed && (is_decisive || !rule.is_about_work());
         let end = self.deadline + GRACE;
         let first = &candidate.rounds.experiments[0];
         let wait = match breach.severity {
             _ if self.is_ending() && inquiry.filed.is_none() => return false,
-            _ if candidate.copy.is_some() => return candidate.role == Role::Suspect || now < end,
+            _ if candidate.copy.is_some() => return is_needed || now < end,
             _ if may_end_late => return is_decisive || now < end,
             _ if first.stage.is_some() && !rule.is_about_work() => self.writer.stages().window,
             // A member that has ended fails a test at once.
@@ -136,7 +137,7 @@ impl Search<'_> {
             let rank = (Reverse(finding.severity()), finding.evidence.includes.len());
             for (position, Candidate { role, copy, .. }) in inquiry.candidates.iter().enumerate() {
                 let is_urgent = finding.severity() == Severity::Damage && *role != Role::Repeat;
-                let is_extra = *role == Role::Suspect && !self.is_saturated;
+                let is_extra = *role <= Role::Suspect && !self.is_saturated;
                 if copy.is_none() && (has_room || is_extra) && (has_time || is_urgent) {
                     tests.push((*role, rank, index, position));
                 }
@@ -149,6 +150,7 @@ impl Search<'_> {
         let faults = &candidate.rounds.experiments;
         let (name, event) = (faults[0].name(), faults[0].describe());
         self.register.note(match (role, faults.len()) {
+            (Role::Control, _) => "Trying the writers without a fault, in case of a race".into(),
             (Role::Suspect, _) => format!("Confirming on new machines: {name}"),
             (Role::Repeat, _) => format!("Repeating the reproducer of {name}"),
             _ if !faults[0].has_requests => format!("Trying without requests: {name}"),
@@ -234,7 +236,17 @@ impl Search<'_> {
         symptoms.retain(|symptom| symptom.rule.family == own.rule.family);
         let is_as_bad = |symptom: &Symptom| symptom.breach.severity >= own.breach.severity;
         let has_failed = seen.trace.failure().is_some() && symptoms.iter().any(is_as_bad);
+        let errors: BTreeSet<u32> = seen
+            .output
+            .error_shapes()
+            .into_iter()
+            .map(|shape| hash(shape))
+            .collect();
+        let known = &inquiry.suspicion.finding.evidence.errors;
+        let is_other_failure =
+            !own.rule.is_about_work() && !known.is_empty() && known.is_disjoint(&errors);
         match (test.role, symptoms.pop()) {
+            (Role::Control, _) if is_other_failure => {}
             (Role::Repeat, _) => self.count_repetition(index, has_failed),
             (_, Some(symptom)) if has_failed => {
                 self.take_failure((index, position), test.rounds, &symptom, &seen);

@@ -31,10 +31,13 @@ impl Search<'_> {
             .next()?;
         // Nothing brings damaged work back, and a delay would end by itself.
         let is_outage = symptom.rule.phase >= Phase::Recovery && !symptom.rule.is_about_work();
+        // The cause of a leak is known, and no cure mends the data of a race.
+        let is_known = trace.find_leak().is_some()
+            || (!last.scenario.has_fault() && symptom.breach.problem.is_none());
         let is_checked = last.stage.as_ref().is_none_or(|stage| {
             trace.last_phase() == Phase::Recovery && stage.checks[1] == Side::New
         });
-        if !is_outage || !is_checked || symptom.breach.severity != Severity::Damage {
+        if !is_outage || is_known || !is_checked || symptom.breach.severity != Severity::Damage {
             return None;
         }
         let mut steps = self.writer.steps();

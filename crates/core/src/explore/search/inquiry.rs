@@ -23,6 +23,8 @@ pub(super) struct Suspicion {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {
+    /// The writers without a fault, in case a race has done the damage.
+    Control,
     /// The experiment that has shown the symptom.
     Suspect,
     Simpler,
@@ -90,7 +92,7 @@ impl Inquiry {
         )
     }
 
-    /// Adds the `tests` that it has not had yet. Simpler ones come before the suspect.
+    /// Adds the `tests` that it has not had yet. The control and the simpler ones come before the suspect.
     pub fn offer(&mut self, writer: &Writer<'_>, role: Role, tests: Vec<Rounds>) {
         for rounds in tests {
             let lines = self.write(writer, &rounds);
@@ -105,7 +107,8 @@ impl Inquiry {
                 });
             }
         }
-        self.candidates.sort_by_key(|own| own.role != Role::Simpler);
+        self.candidates
+            .sort_by_key(|own| (own.role != Role::Control, own.role != Role::Simpler));
     }
 
     /// Whether it still looks for its reproducer.

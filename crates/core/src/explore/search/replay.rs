@@ -119,11 +119,11 @@ fn has_replaced(new: &Finding, earlier: &Finding) -> bool {
             && experiments.any(|name| earlier.shown_by.contains_key(name)))
 }
 
-/// A failure before the first fault says nothing about the bug.
+/// A failure before the first fault or workload says nothing about the bug.
 fn has_fault(trace: &Trace) -> bool {
     let is_fault = |observed: &Observed| match observed {
         Observed::SpanBegan { class, .. } => *class != FaultClass::Converge,
         other => matches!(other, Observed::Shutdown { .. } | Observed::Upgraded { .. }),
     };
-    trace.sweep().is_some() || trace.list_observed().any(is_fault)
+    trace.work_reports().next().is_some() || trace.list_observed().any(is_fault)
 }

@@ -10,7 +10,8 @@ use crate::explore::model::{
     Cast, Effect, Experiment, Exploration, Extent, FAILOVER, Form, Hazard, Request, Scenario,
     Severity, Stack, Survey, Target, Timing, hash,
 };
-use crate::explore::scenarios::{self, RECREATE, switches_off};
+use crate::explore::rules::STEADY;
+use crate::explore::scenarios::{self, RECREATE, REPEAT, SOAK, switches_off};
 use crate::timeline::work::MessageFault;
 use crate::verdict::duration;
 
@@ -23,6 +24,8 @@ const ONE_REPLICA: f64 = 0.7;
 /// These raise it: for the first fault of a service, and for the crash of a store that has not saved its data yet.
 const UNTOUCHED: f64 = 3.0;
 const UNSAVED: f64 = 40.0;
+/// The worth of the wrong answers of an outside service, which every team gets sooner or later, is raised by this.
+const OUTSIDE: f64 = 25.0;
 /// A fault that must outlast a failover gets this time besides.
 const FAILOVER_MARGIN: Duration = Duration::from_secs(5);
 /// A leader returns after this part of the time in which its failover has ended.
@@ -53,7 +56,7 @@ impl Search<'_> {
             if tried.contains(&name) {
                 coverage.add(&experiment);
                 kinds.insert(name_kind(&experiment));
-                if !experiment.scenario.is_of_link() {
+                if !experiment.scenario.is_of_link() && experiment.scenario.has_fault() {
                     touched.extend(experiment.cast.services().cloned());
                 }
             } else if !self.foreign.contains(&name)
@@ -82,13 +85,25 @@ impl Search<'_> {
             if !experiment.scenario.is_of_link() && !touched.contains(service) {
                 worth *= UNTOUCHED;
             }
+            let has_outside = experiment.cast.targets().any(|target| target.is_outside);
+            if has_outside && experiment.scenario.needs_http() {
+                worth *= OUTSIDE;
+            }
             let seconds_for_worth = times.cost_of(experiment).as_secs_f64() / worth;
             let is_varied = experiment.variation() != Scenario::BASE.variation;
             let order = is_varied.then(|| hash(&format!("{seed} {}", experiment.name())));
             // It would fail for a known reason, and then cost new machines.
             let is_hidden = is_predicted(results, experiment);
+            // The first sweep shows which links have HTTP.
+            let is_guess =
+                experiment.scenario.needs_http() && results.request.is_empty() && !has_outside;
             // Positive numbers have the order of their bits.
-            (is_hidden, is_second, seconds_for_worth.to_bits(), order)
+            (
+                is_hidden || is_guess,
+                is_second,
+                seconds_for_worth.to_bits(),
+                order,
+            )
         });
         open
     }
@@ -102,7 +117,10 @@ impl Search<'_> {
             })
         };
         Survey::new(&results.map, &stack.outline, |target| {
-            is_chosen(stack, target) && !runs_check(stack, target) && !has_damage(target)
+            is_chosen(stack, target)
+                && !target.is_outside
+                && !runs_check(stack, target)
+                && !has_damage(target)
         })
     }
 
@@ -139,6 +157,8 @@ impl Search<'_> {
         // A group with one service, or a pair of two clients, can give an experiment again.
         let mut names = HashSet::new();
         list.retain(|fault| is_wanted(self.stack, fault) && names.insert(fault.name()));
+        let request = Request(&self.results().request);
+        list.retain(|fault| !fault.scenario.needs_http() || request.may_have_http(&fault.cast));
         list
     }
 
@@ -146,7 +166,10 @@ impl Search<'_> {
     /// for its clients too, but its disks are its own affair.
     pub(super) fn concerns_change(&self, experiment: &Experiment) -> bool {
         let has_changed = |member: &String| self.stack.has_changed(member);
-        if experiment.cast.members().any(has_changed) {
+        let is_of_all = !experiment.scenario.has_fault();
+        if experiment.cast.members().any(has_changed)
+            || (is_of_all && self.stack.suites().any(has_changed))
+        {
             return true;
         }
         let (scenario, map) = (experiment.scenario, &self.results().map);
@@ -177,9 +200,10 @@ pub(super) fn is_called(experiment: &Experiment, word: &str) -> bool {
 }
 
 /// Its fault. Each experiment with a leader is a kind of its own. So are cuts in a request, which its client can repeat,
-/// and those of a worker, whose work is already acknowledged.
-fn name_kind(experiment: &Experiment) -> (&'static str, Option<bool>) {
-    let Cast { target, .. } = &experiment.cast;
+/// and those of a worker, whose work is already acknowledged, and the wrong answers of each outside service.
+fn name_kind(experiment: &Experiment) -> (&'static str, Option<bool>, Option<String>) {
+    let Cast { target, other } = &experiment.cast;
+    let is_of_outside = other.is_outside && experiment.scenario.needs_http();
     let branch = match experiment.scenario.effect {
         _ if experiment.scenario.variation == FAILOVER => Some(experiment.has_requests),
         Effect::AtMessages(MessageFault::Cut) => {
@@ -187,7 +211,11 @@ fn name_kind(experiment: &Experiment) -> (&'static str, Option<bool>) {
         }
         _ => None,
     };
-    (experiment.fault(), branch)
+    (
+        experiment.fault(),
+        branch,
+        is_of_outside.then(|| other.name.clone()),
+    )
 }
 
 /// Whether `--only` allows faults on `target`.
@@ -212,9 +240,37 @@ pub(super) fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
     };
     let needs_check = experiment.needs_luck() || experiment.form == Form::Idle;
     is_allowed
+        && spares_outside(experiment)
+        && has_promise(stack, experiment)
         && !targets().any(|target| runs_check(stack, target))
         && (stack.check.is_some() || !needs_check)
         && (stack.work.is_some() || !experiment.scenario.needs_work())
+}
+
+/// Only the user's own services are tested. So a mock gets no fault, and as a client it only repeats its requests.
+fn spares_outside(experiment: &Experiment) -> bool {
+    let Cast { target, other } = &experiment.cast;
+    match experiment.scenario.effect {
+        Effect::AtMessages(MessageFault::Twice) => !other.is_outside,
+        Effect::AtMessages(MessageFault::KillServer) => !target.is_outside && !other.is_outside,
+        Effect::CutsLink | Effect::SlowsLink | Effect::AtMessages(_) => {
+            !target.is_outside && (!other.is_outside || !target.members.is_empty())
+        }
+        _ => !target.is_outside && !other.is_outside,
+    }
+}
+
+/// Whether the user demands what `experiment` tests. Each sender of webhooks repeats some, whatever the user says.
+fn has_promise(stack: &Stack, experiment: &Experiment) -> bool {
+    let settings = &stack.settings;
+    match experiment.scenario.effect {
+        Effect::AtMessages(MessageFault::Twice) => {
+            settings.idempotent || experiment.cast.target.is_outside
+        }
+        _ if experiment.fault() == REPEAT.fault => settings.idempotent,
+        _ if experiment.fault() == SOAK.fault => settings.is_on(&STEADY),
+        _ => true,
+    }
 }
 
 impl Coverage {

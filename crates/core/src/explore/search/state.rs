@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use super::copy::{Condition, CopyState};
 use super::inquiry::Inquiry;
+use crate::event::Failure;
 use crate::explore::findings::describe::Describer;
 use crate::explore::findings::register::Register;
 use crate::explore::model::{
@@ -32,6 +33,8 @@ pub(crate) struct Baseline<'a> {
     pub first_lengths: Vec<usize>,
     /// The paths of the user's code.
     pub files: Vec<String>,
+    /// Set if its writes were damaged. It stands unless an experiment makes a finding of that.
+    pub damage: Option<Failure>,
 }
 
 impl<'a> Baseline<'a> {
@@ -42,6 +45,7 @@ impl<'a> Baseline<'a> {
             usual_lines: Shapes::new(),
             first_lengths: Vec::new(),
             files: Vec::new(),
+            damage: None,
         }
     }
 }
@@ -136,6 +140,21 @@ impl<'a> Search<'a> {
         let not_measured = topology.not_measured.difference(&topology.finished_jobs);
         results.not_covered.not_measured = not_measured.cloned().collect();
         self.writer.replicas = results.map.to_replicas();
+        self.writer.stores = self.list_stores();
+    }
+
+    /// A service that uses others counts only with a named volume, because a directory of the host often has its code.
+    fn list_stores(&self) -> Vec<String> {
+        let has_volume = |member: &String| {
+            let service = self.stack.outline.service_of(member);
+            service.is_some_and(|service| service.has_plain_volume)
+        };
+        let survey = self.survey();
+        let stores = survey.list_own().filter(|service| {
+            let is_volume_shared = service.has_clients && service.members.iter().any(has_volume);
+            service.servers.is_empty() || is_volume_shared || !service.peers.is_empty()
+        });
+        stores.flat_map(|service| service.members.clone()).collect()
     }
 
     pub(super) fn describer(&self) -> Describer<'_> {

@@ -11,7 +11,9 @@ use super::state::Search;
 use super::variants::with_real_length;
 use crate::explore::findings::judge::needs_control;
 use crate::explore::model::{Experiment, Finding, Observation, Phase, Progress, Severity, Update};
-use crate::explore::rules::{Breach, FAILS_OVER, Purpose, RECOVERS, RETURNS, Rule, Symptom};
+use crate::explore::rules::{
+    Breach, FAILS_OVER, Purpose, RECOVERS, RETURNS, Rule, STEADY, Symptom,
+};
 
 pub(super) const EXPLAINED: &str = "Another finding explains it.";
 const ALLOWED_DELAY: &str = "It is only a delay, which these settings allow.";
@@ -113,8 +115,9 @@ impl Search<'_> {
         suspicion.finding.is_open = origin.is_some();
         let rounds = self.write_suspect(&suspicion);
         let mut finding = suspicion.finding.clone();
-        // A check can fail by itself, but damaged work is a fact.
-        let is_fact = origin.is_none() && finding.has_damaged_work();
+        // A check can fail by itself, but damaged work and a leak are facts.
+        let is_fact =
+            origin.is_none() && (finding.has_damaged_work() || finding.rule == STEADY.word);
         let mut inquiry = match self.find_inquiry(&suspicion.experiment, suspicion.symptom.rule) {
             Some(index) if self.inquiries[index].best.is_some() => return,
             Some(index) => self.inquiries.remove(index),
@@ -126,6 +129,7 @@ impl Search<'_> {
                     inquiry.is_shown = true;
                 }
                 inquiry.offer(&self.writer, Role::Suspect, vec![rounds.clone()]);
+                inquiry.offer(&self.writer, Role::Control, self.list_controls(&suspicion));
                 inquiry
             }
         };

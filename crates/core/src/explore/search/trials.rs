@@ -10,7 +10,7 @@ use super::state::Search;
 use crate::config::nearest;
 use crate::event::{Cause, Failure};
 use crate::explore::findings::contract::describe_page;
-use crate::explore::findings::judge::{find_doubt, find_symptoms, summarize};
+use crate::explore::findings::judge::{find_doubt, find_excuse, find_symptoms, summarize};
 use crate::explore::findings::register::Notice;
 use crate::explore::model::{
     Effect, Experiment, Exploration, Form, JobEnd, Observation, Phase, Trace, Update, refuse,
@@ -65,7 +65,9 @@ impl Search<'_> {
             since.left_out = left_out.iter().map(Experiment::name).collect();
         }
         results.not_covered.not_run = open.iter().map(Experiment::name).collect();
-        open.retain(|next| next.stage.is_none() && !next.scenario.is_of_link());
+        open.retain(|next| {
+            next.stage.is_none() && !next.scenario.is_of_link() && next.scenario.has_fault()
+        });
         if results.since.is_some() {
             // A fault of several services also hits those that were left out.
             open.retain(|next| next.cast.services().count() == 1);
@@ -198,6 +200,9 @@ impl Search<'_> {
         if let Some(failure) = trace.failure().filter(|own| own.cause == Cause::Config) {
             return self.add_unsupported(&experiment, failure.clone());
         }
+        if let Some(reason) = find_excuse(self.stack, &experiment, seen) {
+            return self.add_unsupported(&experiment, refuse(reason));
+        }
         if trace.has_work_problem(ProblemKind::NotReached) {
             self.add_unreached(&experiment, trace);
             self.copies[number].condition = Condition::Used;
@@ -225,6 +230,7 @@ impl Search<'_> {
         if let Some(sweep) = trace.sweep() {
             results.add_sweep(&name, sweep);
         }
+        results.growth.extend(trace.list_growth().cloned());
         results.experiments.push(summarize(&experiment, seen));
         // The user sees the result before the suspicions that it raises.
         let position = self.register.notices.len();

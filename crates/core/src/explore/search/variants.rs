@@ -8,8 +8,8 @@ use super::state::Search;
 use crate::explore::model::{
     Cast, Effect, Experiment, Extent, Form, Phase, Rounds, Severity, Survey, Timing, Traffic, split,
 };
-use crate::explore::rules::{FAILS_OVER, KEEPS, Purpose, Rule, Symptom, are_related};
-use crate::explore::scenarios;
+use crate::explore::rules::{FAILS_OVER, KEEPS, Purpose, RECOVERS, Rule, Symptom, are_related};
+use crate::explore::scenarios::{self, BURST};
 use crate::timeline::work::MessageFault;
 
 /// The rounds of a repeated fault.
@@ -28,6 +28,31 @@ impl Search<'_> {
             Some(stage) => Rounds::once(&stage),
             None => self.to_rounds(suspicion, &suspicion.experiment),
         }
+    }
+
+    /// The writers without a fault, if they could have done the damage by themselves. A sweep writes one piece at a time.
+    pub(super) fn list_controls(
+        &self,
+        Suspicion {
+            experiment,
+            symptom,
+            ..
+        }: &Suspicion,
+    ) -> Vec<Rounds> {
+        let Symptom { rule, breach } = symptom;
+        let has_writers = self.stack.work.is_some()
+            && experiment.stage.is_none()
+            && !experiment.scenario.is_sweep()
+            && experiment.fault() != BURST.fault;
+        let is_damage = breach.severity == Severity::Damage
+            && (rule.is_about_work() || rule.word == RECOVERS.word);
+        if !has_writers || !is_damage {
+            return Vec::new();
+        }
+        let casts = self.survey().entrance().into_iter();
+        casts
+            .map(|cast| Rounds::once(&BURST.on(&cast.target)))
+            .collect()
     }
 
     /// The tests that would make a better reproducer than `shown`, the simplest first.
@@ -196,6 +221,9 @@ pub(super) fn list_harsher(suspicion: &Suspicion) -> Vec<Rounds> {
     let (experiment, history) = (&suspicion.experiment, &suspicion.history);
     let scenario = experiment.scenario;
     let mut list = Vec::new();
+    if experiment.fault() == scenarios::SOAK.fault {
+        return list;
+    }
     if !experiment.is_long() && !experiment.needs_luck() && !scenario.is_sweep() {
         list.push(repeat(experiment));
     }

@@ -57,6 +57,13 @@ impl FaultService<'_> {
         undo(job, &ids, &unlimited).await.and(result)
     }
 
+    /// For a step that disturbs the cluster without the ledger: tells the checks and the steps beside it that it acts.
+    pub(crate) fn announce(self) {
+        let StepContext { job, step, scope } = self.0;
+        job.ledger.begins(&step.text);
+        scope.fault_is_set();
+    }
+
     /// Whether the step comes from `kitchen step`, and not from the file.
     pub(crate) fn is_requested(self) -> bool {
         self.0.job.task.is_single_step || RequestedFaults::current().is_some()

@@ -1,9 +1,10 @@
-//! Gives a step access to the single messages of a member.
+//! Gives a step access to the single messages of a member, and to what its programs use.
 
 use std::net::IpAddr;
 
 use banquet_network::addresses::parse_address;
 use banquet_network::links::tap::Tap;
+use banquet_sdk::monitor::{Monitor, Usage};
 
 use super::handles::Machine;
 use crate::event::Failure;
@@ -22,6 +23,15 @@ impl Machine<'_> {
             Some(stream) => Ok(Some(Tap::open(stream).await?)),
             None => Ok(None),
         }
+    }
+
+    /// `monitor` must be of its driver. `None` if the member is off.
+    pub(crate) async fn read_usage(
+        &self,
+        monitor: &mut dyn Monitor,
+    ) -> Result<Option<Usage>, Failure> {
+        let cx = quiet_context(self.job, self.member);
+        Ok(monitor.read_usage(&cx, &self.member.state()).await?)
     }
 
     /// The addresses that it has now. Empty if it is off, or is just restarting.

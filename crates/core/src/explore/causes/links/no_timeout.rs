@@ -10,6 +10,20 @@ pub(crate) static CAUSE: Cause = Cause {
     find,
 };
 
+/// Its evidence is more specific than that of the causes of lost work, so it comes before them.
+pub(crate) static FOR_REQUEST: Cause = Cause {
+    find: find_endless_wait,
+    ..CAUSE
+};
+
+fn find_endless_wait(facts: &Facts) -> Option<Explanation> {
+    let strike = facts.find_endless_wait()?;
+    let (client, server) = (&strike.message.client, &strike.message.server);
+    let text = format!("{client} waits for good if {server} takes a request and never answers it.");
+    let evidence = format!("{client} was not seen to close that connection.");
+    Some(Explanation::on_message(strike.message, text).with([strike.describe(), evidence]))
+}
+
 fn find(facts: &Facts) -> Option<Explanation> {
     find_hang(facts).or_else(|| find_dead_connection(facts))
 }

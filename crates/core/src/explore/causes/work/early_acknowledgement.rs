@@ -26,7 +26,10 @@ fn find_in_client(facts: &Facts) -> Option<Explanation> {
             .is_none()
             .then(|| blame_worker(&worker.name));
     };
-    let client = facts.service(&strike.message.client)?;
+    // Only the messages after a wrong answer tell its causes apart.
+    let client = facts
+        .service(&strike.message.client)
+        .filter(|_| !strike.fault.needs_http())?;
     let name = &client.name;
     let is_unsent = !strike.message.is_reply && strike.message.has_id;
     let found = if client.is_worker {

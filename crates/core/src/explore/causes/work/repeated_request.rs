@@ -14,7 +14,13 @@ fn find(facts: &Facts) -> Option<Explanation> {
     if !facts.has_work(&[ProblemKind::Doubled]) {
         return None;
     }
+    if facts.has_repeated_writes {
+        return find_receiver(facts).map(blame_server);
+    }
     let strike = facts.find_strike()?;
+    if strike.fault == MessageFault::Twice {
+        return Some(blame_server(&strike.message.server).with([strike.describe()]));
+    }
     let sweep = strike.sweep;
     let repeated = sweep
         .story
@@ -50,5 +56,30 @@ fn find(facts: &Facts) -> Option<Explanation> {
         Explanation::new(&suspect.name, text)
             .with([strike.describe()])
             .with(repetition),
+    )
+}
+
+/// The service that stores the writes, behind any proxy.
+fn find_receiver(facts: &Facts) -> Option<&str> {
+    let is_store = |name: &str| {
+        facts
+            .service(name)
+            .is_some_and(|own| own.is_store && !own.is_outside)
+    };
+    let mut links = facts.links.iter().filter(|link| is_store(&link.server));
+    let link = links.find(|link| {
+        facts
+            .service(&link.client)
+            .is_some_and(|client| client.is_requested)
+    });
+    let entrance = facts.services.iter().find(|service| service.is_entrance);
+    link.map(|link| &*link.client)
+        .or(entrance.map(|service| &*service.name))
+}
+
+fn blame_server(name: &str) -> Explanation {
+    Explanation::new(
+        name,
+        format!("{name} does the work again if the same request comes a second time."),
     )
 }

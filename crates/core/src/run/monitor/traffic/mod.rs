@@ -1,5 +1,7 @@
 //! Turns the counters of all members into periods and flows between named nodes.
 
+mod outside;
+
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::net::Ipv4Addr;
 
@@ -121,6 +123,7 @@ impl TrafficTrack {
             .collect();
         let own = Some(member.to_owned());
         self.add_flows(member, &traffic, &last, now);
+        self.add_outside_calls(member, &traffic, &last);
         for (remote, counts) in &traffic.peers {
             let is_client =
                 clients.contains(remote) || counts.received.attempts > counts.sent.attempts;
@@ -160,7 +163,7 @@ impl TrafficTrack {
         {
             let before = last.flows.get(flow).copied().unwrap_or_default();
             let attempts = counts.attempts.saturating_sub(before.attempts);
-            let is_lookup = flow.port == DNS_PORT || self.name_server_ports.contains(&flow.port);
+            let is_lookup = self.is_lookup(flow);
             if flow.is_outgoing && is_lookup && attempts > 0 {
                 let lookups = self.period.lookups.entry(member.into()).or_default();
                 if is_loopback(flow.remote) {
@@ -206,6 +209,10 @@ impl TrafficTrack {
             }
         }
         self.remove_polls(member, &workstation_refusals);
+    }
+
+    fn is_lookup(&self, flow: &Flow) -> bool {
+        flow.port == DNS_PORT || self.name_server_ports.contains(&flow.port)
     }
 
     /// Does nothing unless the server of `flow` has moved.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::step::*;
 use crate::steps::checks::http::{HTTP_BODY, HTTP_STATUS, HttpCheck};
 use crate::steps::checks::https::{CA_FILE, INSECURE};
+use crate::steps::steady::{STEADY, Steady};
 use crate::verdict::rules::heartbeat::Limits;
 
 pub(super) const KEYS: &[Key] = keys! {
@@ -40,6 +41,7 @@ pub(super) const KEYS: &[Key] = keys! {
     max_outage: DURATION, default "any";
     /// Limit of the p99 latency: 99% of the answers must arrive within this time.
     max_latency: DURATION, default "any";
+    STEADY;
 };
 
 /// An answer that takes longer is lost, unless the heartbeat says otherwise.
@@ -62,6 +64,8 @@ pub(crate) struct Heartbeat {
     pub timeout: Duration,
     #[serde(flatten)]
     pub limits: Limits,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub steady: Option<Steady>,
 }
 
 /// A question. Texts may hold expressions.
@@ -103,6 +107,7 @@ pub(super) fn read_heartbeat(fields: &mut Fields<'_, '_>) -> Result<Heartbeat, I
         count: count.map(i64::cast_unsigned),
         concurrency: concurrency.into(),
         timeout: fields.span("timeout").unwrap_or(TIMEOUT),
+        steady: Steady::read(fields),
         limits: Limits {
             allow_failures: fields.number::<u32>("allow_failures").map(u64::from),
             max_outage: fields.duration("max_outage"),

@@ -22,6 +22,7 @@ use self::keys::Probe;
 use super::http::{HttpCheck, find_target};
 use crate::plan::url::RequestUrl;
 use crate::step::*;
+use crate::steps::steady::watch::Watch;
 use crate::timeline::{Availability, Observed};
 use crate::verdict::rules::heartbeat::{claimed_outage, demands, find_blind_stalls, find_unsteady};
 use crate::verdict::rules::stalls::undecided;
@@ -93,6 +94,9 @@ impl Describe for Heartbeat {
         if let Some(latency) = self.limits.max_latency {
             text += &format!(", p99 at most {}", time(latency));
         }
+        if self.steady.is_some() {
+            text += ", no leak";
+        }
         vec![text]
     }
 
@@ -104,6 +108,9 @@ impl Describe for Heartbeat {
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
+        if let Some(steady) = &self.steady {
+            steady.require(requirements);
+        }
         match &self.probe {
             Probe::Http(HttpCheck { url, trust, .. }) => {
                 let parsed = trust.require_url(url, requirements);
@@ -155,26 +162,16 @@ impl Execute for Heartbeat {
             Statistics::new(clock::micros(self.every)).with_max_outage(self.limits.max_outage);
         let mut record = Record::new(cx, statistics);
         let (began, outer) = (record.began, scope.enough.clone().unwrap_or_default());
-        let mut sent = scope
-            .limit(&cx.step.text, send::ask_until_end(cx, self, &mut record))
-            .await;
-        if record.statistics.lost() > 0 {
-            sent = cx.cluster().check_infrastructure().await.and(sent);
-        }
-        record.report().await;
-        // Requests that the infrastructure lost are not an outage of the service.
-        let is_broken = matches!(&sent, Err(it) if it.cause == Cause::Infrastructure);
-        if record.statistics.sent() > 0 && !is_broken {
-            record.report_summary().await;
-        }
-        // If the steps have failed, nobody waited for the service.
-        let is_back = record.has_final_answer
-            || !record.statistics.is_last_lost()
-            || outer.failed.is_cancelled()
-            || record.early_failure.is_some();
-        let result = sent
-            .and_then(|()| self.judge(&record, is_back))
-            .and(record.early_failure.take().map_or(Ok(()), Err));
+        let answered = record.answered.clone();
+        let asking = Box::pin(self.ask_and_judge(cx, &mut record));
+        let result = match &self.steady {
+            Some(steady) => {
+                Watch::new(cx, steady, &answered, "request")
+                    .judge(asking)
+                    .await
+            }
+            None => asking.await,
+        };
         if let Err(failure) = &result {
             scope.capture(None, &failure.message);
         } else if scope.enough.is_some() && !outer.over.is_cancelled() {
@@ -210,6 +207,34 @@ impl Execute for Heartbeat {
 }
 
 impl Heartbeat {
+    async fn ask_and_judge(
+        &self,
+        cx: StepContext<'_>,
+        record: &mut Record<'_>,
+    ) -> Result<(), Failure> {
+        let scope = cx.scope;
+        let outer = scope.enough.clone().unwrap_or_default();
+        let mut sent = scope
+            .limit(&cx.step.text, send::ask_until_end(cx, self, record))
+            .await;
+        if record.statistics.lost() > 0 {
+            sent = cx.cluster().check_infrastructure().await.and(sent);
+        }
+        record.report().await;
+        // Requests that the infrastructure lost are not an outage of the service.
+        let is_broken = matches!(&sent, Err(it) if it.cause == Cause::Infrastructure);
+        if record.statistics.sent() > 0 && !is_broken {
+            record.report_summary().await;
+        }
+        // If the steps have failed, nobody waited for the service.
+        let is_back = record.has_final_answer
+            || !record.statistics.is_last_lost()
+            || outer.failed.is_cancelled()
+            || record.early_failure.is_some();
+        sent.and_then(|()| self.judge(record, is_back))
+            .and(record.early_failure.take().map_or(Ok(()), Err))
+    }
+
     /// Applies the limits, and records what the verdict must know about a pass.
     fn judge(&self, record: &Record<'_>, is_back: bool) -> Result<(), Failure> {
         let statistics = &record.statistics;

@@ -1,6 +1,8 @@
 //! Samples on their way: they are counted, and reported in lots.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -38,6 +40,8 @@ pub(crate) struct Record<'a> {
     pub evidence: EvidenceService<'a>,
     pub events: ReportService<'a>,
     pub statistics: Statistics,
+    /// The number of requests with an answer, for a reader beside the step.
+    pub answered: Arc<AtomicU64>,
     pub lot: Vec<Sample>,
     /// The indices of the faults that were in force during a request.
     pub met_faults: BTreeSet<usize>,
@@ -59,6 +63,7 @@ impl<'a> Record<'a> {
             evidence: cx.evidence(),
             events: cx.report(),
             statistics,
+            answered: Arc::default(),
             lot: Vec::new(),
             met_faults: BTreeSet::new(),
             over: None,
@@ -150,6 +155,8 @@ impl<'a> Record<'a> {
             .stalls()
             .overlaps(since, sample.planned + sample.took);
         self.statistics.add(&sample, is_disturbed);
+        let answered = self.statistics.sent() - self.statistics.lost();
+        self.answered.store(answered, Ordering::Relaxed);
         self.lot.push(sample);
         if self.lot.len() >= LOT {
             self.report().await;

@@ -1,11 +1,12 @@
 //! `sweep`: one fault at each message of a piece of work.
 //!
-//! The `network` reports the messages of all members. `naming` gives each one names that stay the same from one piece
+//! The taps report the messages of all members. `naming` gives each one names that stay the same from one piece
 //! of work to the next, the `recording` collects them from clean runs, and `points` keeps the stable ones. The `trials`
-//! then `strike` each of these with each fault. After damage, the `story` strikes once more, and records all messages.
+//! then `strike` each of these with each fault, and `hanging` leaves requests unanswered. After damage, the `story`
+//! strikes once more, and records all messages.
 
+mod hanging;
 mod naming;
-mod network;
 mod points;
 mod recording;
 mod story;
@@ -14,18 +15,20 @@ mod trials;
 
 use std::time::Duration;
 
+use indexmap::IndexSet;
+
+use crate::config::file_keys::ANSWERS;
 use crate::matrix::{Cluster, Replicas};
 use crate::plan::and_more;
 use crate::step::*;
+use crate::steps::taps::network::{Network, require_members, require_taps};
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::{
     AGREES, Contract, KEEPS, LIMIT, ONCE, READ, RECOVERS, Rules, WRITE,
 };
 use crate::steps::work::error::WorkError;
 use crate::timeline::Observed;
-use crate::timeline::work::{MessageFault, Sweep};
-use banquet_sdk::Feature;
-use network::{Network, Selection, find_suites};
+use crate::timeline::work::{Answer, MessageFault, Sweep};
 use recording::recall_or_record;
 use trials::{Program, Trials};
 
@@ -53,8 +56,10 @@ impl Declare for SweepStep {
                 READ;
                 /// The suite that runs these commands. It is never killed.
                 from: Text, default "the workstation";
-                /// Some of `cut`, `hold`, `kill-client` and `kill-server`.
-                faults: NAMES, default "all four";
+                /// Some of `cut`, `hold`, `kill-client` and `kill-server`, and for plain HTTP `refuse`, `fail`, `hang` and
+                /// `twice`.
+                faults: NAMES, default "the first four";
+                ANSWERS;
                 /// Only the connections that these members open get faults.
                 clients: NAMES, default "all, and the command `write`";
                 /// Only the connections to these members get faults.
@@ -66,7 +71,7 @@ impl Declare for SweepStep {
                 /// If the work does not use these connections, or these members are gone, all others get the faults. A
                 /// test of a bug then outlives a fix that takes another way.
                 or_all: Flag, default "false";
-                /// The longest time for which `hold` waits for the client to give up.
+                /// The longest time for which `hold` and `hang` wait for the client to give up.
                 hold: DURATION, default "10s";
                 /// No fault begins after this time, or after three in a row that were not reached. The remaining ones are
                 /// listed as not covered.
@@ -113,18 +118,47 @@ impl Declare for SweepStep {
 }
 
 fn read_faults(fields: &mut Fields<'_, '_>) -> Result<Vec<MessageFault>, Incomplete> {
-    const HELP: &str = "choose from cut, hold, kill-client and kill-server";
-    let find = |word: &String| {
-        let fault = MessageFault::ALL
-            .into_iter()
-            .find(|fault| fault.word() == word);
-        fault.ok_or_else(|| incomplete(format!("`{word}` is not a fault of `sweep`"), HELP))
-    };
-    match fields.words("faults") {
-        None => Ok(MessageFault::ALL.into()),
-        Some(words) if words.is_empty() => Err(incomplete("`faults` is empty", HELP)),
-        Some(words) => words.iter().map(find).collect(),
+    use MessageFault::{Cut, Fail, Hang, Hold, KillClient, KillServer, Refuse, Twice};
+
+    const HELP: &str =
+        "choose from cut, hold, kill-client, kill-server, refuse, fail, hang and twice";
+    let chosen = fields.answers();
+    let errors = [429, 500, 503].map(Answer::Status);
+    let usual = [Cut, Hold, KillClient, KillServer];
+    let mut all = Vec::from(usual);
+    // A short sweep should see both of them, so they take turns.
+    for answer in chosen.as_deref().unwrap_or(&errors) {
+        all.extend([Refuse(*answer), Fail(*answer)]);
     }
+    // For many clients, status 200 is all the proof that the work is done. So by default a page takes no work's place.
+    all.extend(chosen.is_none().then_some(Fail(Answer::Html)));
+    all.extend([Hang, Twice]);
+    let Some(words) = fields.words("faults") else {
+        return Ok(usual.into());
+    };
+    let find = |fault: &MessageFault| words.iter().position(|word| word == fault.word());
+    if let Some(word) = words
+        .iter()
+        .find(|word| all.iter().all(|fault| fault.word() != *word))
+    {
+        return Err(incomplete(
+            format!("`{word}` is not a fault of `sweep`"),
+            HELP,
+        ));
+    } else if words.is_empty() {
+        return Err(incomplete("`faults` is empty", HELP));
+    }
+    all.retain(|fault| find(fault).is_some());
+    let has_answer = |fault: &&MessageFault| matches!(fault, Refuse(_) | Fail(_));
+    let first_answer = all.iter().filter(has_answer).filter_map(find).min();
+    all.sort_by_key(|fault| {
+        if has_answer(&fault) {
+            first_answer
+        } else {
+            find(fault)
+        }
+    });
+    Ok(all)
 }
 
 impl Describe for SweepStep {
@@ -133,12 +167,13 @@ impl Describe for SweepStep {
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        let faults: Vec<&str> = self
+        let words: IndexSet<&str> = self
             .program
             .faults
             .iter()
             .map(|fault| fault.word())
             .collect();
+        let faults: Vec<&str> = words.into_iter().collect();
         let side = |names: &[String]| {
             if names.is_empty() {
                 "all".into()
@@ -170,44 +205,12 @@ impl Describe for SweepStep {
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
-        let Some(cluster) = requirements.cluster() else {
-            return;
-        };
-        let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
-        let replicas = self.choose_replicas(Some(cluster));
-        for name in self.clients.iter().chain(&self.servers) {
-            if find_suites(name, &members, &replicas).is_empty() && !self.program.may_widen {
-                let suites: Vec<&str> =
-                    members.iter().map(|member| member.suite.as_str()).collect();
-                return requirements.refuse_file(
-                    format!("`sweep`: `{name}` is neither a member nor a role"),
-                    &format!("The members are: {}.", suites.join(", ")),
-                );
-            }
-        }
-        let selection = Selection::new(&self.clients, &self.servers, &members, &replicas);
-        for member in members
-            .iter()
-            .filter(|member| selection.has_server(&member.suite))
+        let replicas = self.choose_replicas(requirements.cluster());
+        let sides = [&self.clients[..], &self.servers];
+        if self.program.may_widen
+            || require_members(requirements, Self::FORM.word, &sides.concat(), &replicas)
         {
-            let name = &member.driver.name;
-            let Ok(driver) = requirements.registry().driver(name) else {
-                continue;
-            };
-            let error = if driver.network().has_taps() {
-                driver.lacks(
-                    &requirements.context(member, Kind::Driver),
-                    Feature::PeerRules,
-                )
-            } else {
-                Some(
-                    Error::unsupported(format!("`sweep`: driver {name} cannot see single messages"))
-                        .hint("Use the driver sandbox, docker or compose, or name only such members in `servers`."),
-                )
-            };
-            if let Some(error) = error {
-                requirements.refuse(error);
-            }
+            require_taps(requirements, Self::FORM.word, &self.servers, &replicas);
         }
     }
 }

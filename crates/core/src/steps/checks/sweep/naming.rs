@@ -7,25 +7,13 @@ use std::collections::HashMap;
 
 use banquet_network::links::tap::Message;
 
+use crate::steps::taps::http::is_http;
+use crate::steps::taps::network::{Link, Sighting};
+
 /// It covers the anchor's reply, and a COMMIT with its reply. A pool then gives the connection to somebody else.
 const MAX_DISTANCE: u32 = 3;
 /// A reply with so many more bytes than when idle has found something, as when a poll returns a job.
 const GROWTH: usize = 8;
-
-/// Its sides are services.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Link {
-    pub client: String,
-    pub server: String,
-}
-
-/// A message with the suites of its sides.
-pub(super) struct Sighting {
-    pub link: Link,
-    pub client: String,
-    pub server: String,
-    pub message: Message,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct MessageKind {
@@ -108,6 +96,7 @@ pub(super) struct Named {
     pub is_reply: bool,
     pub is_anchor: bool,
     pub has_id: bool,
+    pub is_http: bool,
     pub label: String,
     /// The most reliable one comes first.
     pub names: Vec<Name>,
@@ -181,6 +170,7 @@ impl<'a> Namer<'a> {
             is_reply: message.is_reply,
             is_anchor,
             has_id: message.has_id,
+            is_http: is_http(message),
             label: write_label(message, &connection.request_verb),
             names: connection.names.clone(),
         })

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use indexmap::IndexSet;
 
-use super::naming::{Link, Name, Named};
+use super::naming::{Name, Named};
+use crate::steps::taps::network::Link;
 
 pub(super) const CLEAN_RUNS: usize = 5;
 const MOST_RUNS: usize = 4;
@@ -122,8 +123,9 @@ fn has_constant_anchors(runs: &[Vec<Named>], link: &Link) -> bool {
 mod tests {
     use banquet_network::links::tap::Message;
 
-    use super::super::naming::{Idle, Namer, Sighting};
+    use super::super::naming::{Idle, Namer};
     use super::*;
+    use crate::steps::taps::network::Sighting;
 
     /// Each word is a request with its reply, on one connection. One that ends with `#` has the id.
     fn exchange(words: &str) -> Vec<Sighting> {
@@ -143,6 +145,8 @@ mod tests {
                 has_id: word.ends_with('#') && !is_reply,
                 is_continuation: false,
                 verb: word.into(),
+                first_line: Vec::new(),
+                is_repeatable: false,
             },
         };
         words

@@ -7,10 +7,10 @@ use std::time::Duration;
 use banquet_network::links::tap::Mode;
 use tokio::time::{Instant, timeout_at};
 
-use super::naming::{Idle, Link, Named, Namer, Sighting};
-use super::network::Network;
+use super::naming::{Idle, Named, Namer};
 use super::points::{CLEAN_RUNS, Learnt, learn};
 use crate::step::SearchCache;
+use crate::steps::taps::network::{Link, Network, Sighting};
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
 use crate::steps::work::error::WorkError;

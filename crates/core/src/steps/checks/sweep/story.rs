@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::naming::{Named, Namer, Sighting};
+use super::naming::{Named, Namer};
 use super::recording::Recording;
 use super::strike::HoldEnd;
 use super::trials::Trials;
+use crate::steps::taps::network::Sighting;
 use crate::timeline::work::{Fate, MessageFault, Passage, Point, ProblemKind};
 
 /// The time for which a second effect is awaited. A queue delivers a job again only after a while.
@@ -44,6 +45,10 @@ impl Trials<'_, '_> {
         let striking = striker.write_and_strike(client, piece, message, &suites);
         striking.await.ok()?;
         let (struck, patience) = (striker.struck?, striker.patience);
+        if message.sample.is_http && kind != ProblemKind::Doubled {
+            // A worker may have put the request off.
+            self.network.taps.pass_during(sleep(REPETITION_LIMIT)).await;
+        }
         let began = Instant::now();
         let mut undisturbed = None;
         loop {
@@ -74,7 +79,7 @@ fn compare(recording: &Recording, sightings: &[Sighting], run: &Run, point: Poin
     for (position, sighting) in sightings.iter().enumerate() {
         let named = namer.name(sighting);
         if sighting.server == struck.server && sighting.message.at == struck.message.at {
-            if point.fault == MessageFault::Hold {
+            if matches!(point.fault, MessageFault::Hold | MessageFault::Twice) {
                 delivered.insert(point.message);
             }
             story.push(Passage {

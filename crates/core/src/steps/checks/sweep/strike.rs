@@ -7,14 +7,15 @@ use banquet_network::links::tap::{Decision, Report};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use super::naming::{Idle, Name, Namer, Sighting};
-use super::network::Network;
+use super::naming::{Idle, Name, Namer};
 use super::points::StableMessage;
 use crate::step::*;
 use crate::steps::faults::power::kill::Kill;
+use crate::steps::taps::http::{is_final_reply, is_http, write_answer};
+use crate::steps::taps::network::{Network, Sighting};
 use crate::steps::work::client::Client;
 use crate::steps::work::error::WorkError;
-use crate::timeline::work::MessageFault;
+use crate::timeline::work::{MessageFault, Point};
 
 /// The time in which a tap must report the end of a hold.
 const RELEASE_LIMIT: Duration = Duration::from_secs(30);
@@ -23,7 +24,7 @@ const RELEASE_LIMIT: Duration = Duration::from_secs(30);
 pub(super) enum Strike {
     Missed,
     Hit,
-    /// The client has waited for a held reply to the end.
+    /// The client has waited for a reply to the end.
     Outlasted,
     /// A second attempt at the work has overtaken a held reply, which has then passed.
     Overtaken,
@@ -42,7 +43,7 @@ pub(super) struct Striker<'s, 'a> {
     pub cx: StepContext<'a>,
     pub network: &'s mut Network<'a>,
     pub idle: &'s Idle,
-    pub fault: MessageFault,
+    pub point: Point,
     pub hold: Duration,
     pub hold_end: HoldEnd,
     /// The time for which the message can still come after the end of the write.
@@ -81,9 +82,10 @@ impl Striker<'_, '_> {
                 && (suites.contains(&sighting.client) || suites.contains(&sighting.server))
                 && self
                     .network
-                    .allows(self.fault, &sighting.client, &sighting.server)
+                    .allows(self.point.fault, &sighting.client, &sighting.server)
+                && (is_http(&sighting.message) || !self.point.fault.needs_http())
             {
-                strike = self.strike(&sighting).await;
+                strike = self.strike(client, &sighting).await;
                 self.struck = (!matches!(strike, Ok(Strike::Missed))).then_some(sighting);
             }
             self.network.rest().await;
@@ -113,33 +115,40 @@ impl Striker<'_, '_> {
             {
                 return Some(sighting);
             }
-            self.decide(&sighting, Decision::Pass).await;
+            self.network.decide(&sighting, Decision::Pass).await;
         }
     }
 
-    async fn decide(&mut self, sighting: &Sighting, decision: Decision) -> bool {
-        self.network
-            .taps
-            .decide(&sighting.server, &sighting.message, decision)
-            .await
-    }
-
-    async fn strike(&mut self, sighting: &Sighting) -> Result<Strike, Failure> {
-        let decision = match self.fault {
+    async fn strike(
+        &mut self,
+        client: &Client<'_>,
+        sighting: &Sighting,
+    ) -> Result<Strike, Failure> {
+        let decision = match self.point.fault {
             MessageFault::Cut => Some(Decision::Cut),
             MessageFault::Hold => Some(Decision::Hold(self.hold)),
             MessageFault::KillServer => Some(Decision::Sever),
             MessageFault::KillClient => None,
+            MessageFault::Refuse(answer) | MessageFault::Fail(answer) => {
+                Some(Decision::Answer(write_answer(answer, None)))
+            }
+            MessageFault::Hang => Some(Decision::Swallow),
+            MessageFault::Twice => Some(Decision::Pass),
         };
         if let Some(decision) = decision
-            && !self.decide(sighting, decision).await
+            && !self.network.decide(sighting, decision).await
         {
             return Ok(Strike::Missed);
         }
 
         self.cx.scope.fault_is_set();
-        match self.fault {
-            MessageFault::Cut => Ok(Strike::Hit),
+        match self.point.fault {
+            MessageFault::Cut | MessageFault::Refuse(_) | MessageFault::Fail(_) => Ok(Strike::Hit),
+            MessageFault::Hang => Ok(self.keep_hanging(client, sighting).await),
+            MessageFault::Twice => {
+                let repeated = timeout(RELEASE_LIMIT, self.repeat_after_reply(sighting)).await;
+                Ok(repeated.unwrap_or(Strike::Missed))
+            }
             MessageFault::Hold => {
                 let limit = self.hold + RELEASE_LIMIT;
                 let released = timeout(limit, self.await_release(sighting)).await;
@@ -147,6 +156,26 @@ impl Striker<'_, '_> {
             }
             MessageFault::KillClient => self.kill(&sighting.client, sighting).await,
             MessageFault::KillServer => self.kill(&sighting.server, sighting).await,
+        }
+    }
+
+    /// Only the reply shows that the request is complete.
+    async fn repeat_after_reply(&mut self, request: &Sighting) -> Strike {
+        loop {
+            let sighting = self.network.next_message().await;
+            let message = &sighting.message;
+            let is_own = sighting.server == request.server
+                && message.connection == request.message.connection;
+            if is_own && is_final_reply(message) {
+                let is_repeated =
+                    self.network.decide(&sighting, Decision::Repeat).await && message.is_repeatable;
+                return if is_repeated {
+                    Strike::Hit
+                } else {
+                    Strike::Missed
+                };
+            }
+            self.network.decide(&sighting, Decision::Pass).await;
         }
     }
 
@@ -165,7 +194,7 @@ impl Striker<'_, '_> {
                 ) => return strike,
                 _ => return Strike::Hit,
             };
-            self.decide(&sighting, Decision::Pass).await;
+            self.network.decide(&sighting, Decision::Pass).await;
             let message = &sighting.message;
             let connection = (sighting.server, message.connection);
             if message.has_id && !message.is_reply && sighting.link == held.link {
@@ -179,7 +208,7 @@ impl Striker<'_, '_> {
                 && second_attempt == Some(connection)
                 && self.hold_end == HoldEnd::SecondAttempt
             {
-                self.decide(held, Decision::Pass).await;
+                self.network.decide(held, Decision::Pass).await;
                 return Strike::Overtaken;
             }
         }
@@ -193,7 +222,7 @@ impl Striker<'_, '_> {
         let killing = self.cx.faults().set(&text, &fault, &groups, None);
         self.network.taps.pass_during(Box::pin(killing)).await?;
         self.network.taps.remove(suite);
-        self.decide(sighting, Decision::Cut).await;
+        self.network.decide(sighting, Decision::Cut).await;
         self.network.rest().await;
         Box::pin(self.cx.faults().undo(|entry| entry.step == text)).await?;
         self.network.refresh_addresses().await;

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::naming::{Named, Sighting};
-use super::network::Network;
+use super::naming::Named;
 use super::recording::Recording;
 use super::strike::{HoldEnd, Strike, Striker};
 use crate::step::*;
+use crate::steps::taps::network::{Network, Sighting};
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::Rules;
 use crate::steps::work::error::WorkError;
@@ -74,7 +74,7 @@ impl<'a> Trials<'_, 'a> {
             Err(WorkError::Problem(problem)) => {
                 let own = self.client.book().find_point(&problem.pieces);
                 self.report.culprit = own.or(self.report.culprit);
-                if let Some(point) = own {
+                if let Some(point) = own.filter(|point| point.fault != MessageFault::Hang) {
                     self.report.story = self.record_story(point, problem.kind).await;
                 }
             }
@@ -102,11 +102,20 @@ impl<'a> Trials<'_, 'a> {
                 link.client, link.server
             ));
         }
+        if self.program.faults.iter().any(|fault| fault.needs_http()) {
+            let chosen = samples.iter().zip(&self.report.messages);
+            let chosen = chosen.filter(|(sample, _)| self.network.is_selected(&sample.link));
+            let gaps: BTreeSet<String> = chosen
+                .filter_map(|(_, message)| message.describe_opacity())
+                .collect();
+            self.report.gaps.extend(gaps);
+        }
         let mut points = Vec::new();
         for &fault in &self.program.faults {
             let fitting = (0..samples.len()).filter(|index| {
-                let Named { link, is_reply, .. } = samples[*index];
-                self.network.allows_link(fault, link) && (*is_reply || fault != MessageFault::Hold)
+                let sample = samples[*index];
+                self.network.allows_link(fault, &sample.link)
+                    && fault.fits(sample.is_reply, sample.is_http)
             });
             let mut messages: Vec<usize> = fitting.collect();
             messages.sort_by_key(|message| Some(message + 1) < self.program.first);
@@ -143,7 +152,7 @@ impl<'a> Trials<'_, 'a> {
             let result = match strike {
                 Strike::Hit | Strike::Overtaken => "ok",
                 Strike::Outlasted => {
-                    self.report.outlasted += 1;
+                    self.report.outlasted += usize::from(point.fault != MessageFault::Hang);
                     "ok, but the client was not seen to give up"
                 }
                 Strike::Missed => {
@@ -219,7 +228,7 @@ impl<'a> Trials<'_, 'a> {
             cx: self.cx,
             network: self.network,
             idle: &self.recording.idle,
-            fault: point.fault,
+            point,
             hold: self.program.hold,
             hold_end,
             patience: 2 * self.recording.lag + attempt * PATIENCE,
@@ -259,6 +268,9 @@ impl<'a> Trials<'_, 'a> {
                 }
             }
             strike = result?;
+            // It explains the damage that may follow.
+            self.report.outlasted +=
+                usize::from(point.fault == MessageFault::Hang && strike == Strike::Outlasted);
             if strike != Strike::Missed {
                 break;
             }
@@ -300,6 +312,7 @@ fn describe_message(sample: &Named) -> Message {
         is_reply: sample.is_reply,
         has_id: sample.has_id,
         label: sample.label.clone(),
+        is_http: sample.is_http,
     }
 }
 

@@ -1,5 +1,6 @@
 //! `workload`: a `client` prints its operations, the `reader` keeps them, and `check` judges them.
-//! With the commands `write` and `read`, the `writers` are both the client and the check.
+//! With the commands `write` and `read`, the `writers` are both the client and the check. They keep a `pace`, or write
+//! in `rounds`, or `soak` the cluster.
 
 mod check;
 mod client;
@@ -7,6 +8,8 @@ mod durability;
 mod pace;
 mod reader;
 mod recovery;
+mod rounds;
+mod soak;
 mod writers;
 
 use std::time::Duration;
@@ -17,10 +20,13 @@ use banquet_system::os;
 use tokio::sync::mpsc;
 
 use crate::step::*;
+use crate::steps::steady::watch::Watch;
+use crate::steps::steady::{STEADY, Steady};
 use crate::steps::work::contract::{AGREES, KEEPS, LIMIT, ONCE, READ, RECOVERS, WRITE};
 use crate::timeline::Observed;
 use crate::verdict::rules::workload::Operations;
 use reader::{Reader, WAITING};
+use rounds::Rounds;
 use writers::Writers;
 
 #[derive(Serialize)]
@@ -34,6 +40,8 @@ pub(crate) struct WorkloadStep {
     check_timeout: Duration,
     max_outage: Option<Duration>,
     writers: Option<Writers>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    steady: Option<Steady>,
 }
 
 /// The check that is applied to the history.
@@ -88,7 +96,8 @@ impl Declare for WorkloadStep {
     };
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let writers = Writers::read(fields, draft.is_beside)?;
+        let steady = Steady::read(fields);
+        let writers = Writers::read(fields, draft.is_beside, steady.is_some())?;
         let write = writers
             .as_ref()
             .map(|writers| writers.contract.write.clone());
@@ -114,6 +123,7 @@ impl Declare for WorkloadStep {
                 .unwrap_or(Duration::from_secs(60)),
             max_outage: fields.duration("max_outage"),
             writers,
+            steady,
         })
     }
 }
@@ -124,8 +134,17 @@ impl Describe for WorkloadStep {
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let rule = if self.steady.is_some() {
+            ", no leak"
+        } else {
+            ""
+        };
         if let Some(writers) = &self.writers {
-            return vec![writers.contract.describe(planned.step)];
+            let rounds = writers.rounds.iter().map(Rounds::describe);
+            return [writers.contract.describe(planned.step) + rule]
+                .into_iter()
+                .chain(rounds)
+                .collect();
         }
         let check = match &self.judge {
             Judge::BuiltIn(model) => &name_model(*model),
@@ -136,7 +155,7 @@ impl Describe for WorkloadStep {
             .max_outage
             .map(|it| format!(", no outage above {}", wording::time(it)));
         vec![format!(
-            "`{}` from {from}, checked by `{check}`{}",
+            "`{}` from {from}, checked by `{check}`{}{rule}",
             self.command,
             limit.unwrap_or_default()
         )]
@@ -150,6 +169,16 @@ impl Describe for WorkloadStep {
     }
 
     fn require(&self, requirements: &mut Requirements<'_>) {
+        if let Some(steady) = &self.steady {
+            steady.require(requirements);
+        }
+        if let Some(rounds) = self
+            .writers
+            .as_ref()
+            .and_then(|writers| writers.rounds.as_ref())
+        {
+            rounds.require(requirements);
+        }
         if let Some(member) = requirements.member.filter(|it| it.shell() != Shell::Posix) {
             let message = format!(
                 "a workload cannot run on {}, which has Windows",
@@ -191,11 +220,38 @@ impl Execute for WorkloadStep {
         let mut reader = Reader::new(cx, operations)?;
         let mut was_terminated = false;
         let mut own_result = None;
-        match &self.writers {
-            Some(writers) => {
-                own_result = Some(writers.run(cx, &mut reader, self.grace).await?);
+        let answered = reader.record.answered.clone();
+        let unit = if self.writers.is_some() {
+            "write"
+        } else {
+            "operation"
+        };
+        let watch = self
+            .steady
+            .as_ref()
+            .map(|steady| Watch::new(cx, steady, &answered, unit));
+        let running = Box::pin(async {
+            match &self.writers {
+                Some(writers) => {
+                    let result = writers
+                        .run(cx, &mut reader, self.grace, watch.as_ref())
+                        .await?;
+                    own_result = Some(result.clone());
+                    result
+                }
+                None => self
+                    .record_history(cx, &mut reader)
+                    .await
+                    .map(|own| was_terminated = own),
             }
-            None => was_terminated = self.record_history(cx, &mut reader).await?,
+        });
+        let result = match &watch {
+            Some(watch) => watch.judge(running).await,
+            None => running.await,
+        };
+        match &mut own_result {
+            Some(own) => *own = result,
+            None => result?,
         }
         // The steps still wait if the client has ended without an `ok`.
         scope.fault_is_set();
@@ -307,9 +363,17 @@ const KEYS: &[Key] = keys! {
     /// Time between two runs of `write`. Up to eight run at once.
     every: DURATION, default "twice the time of one piece of work, and more while nothing changes";
     /// The most runs of `write`.
-    count: Count, default "10, or any number in `during` or with `for`";
+    count: Count, default "10, or five rounds; any number in `during`, and with `for` or `steady`";
     /// No run of `write` begins after this time.
     for: DURATION, default "no limit";
+    /// Writes in rounds, with so many at the same moment, to show races.
+    together: Count;
+    /// With `together`: the members whose requests wait for each other, so that all writes read before the first one
+    /// stores.
+    servers: NAMES, default "all whose driver can hold them";
+    /// With `together`: whether each write comes twice at once with the same id, and then once more.
+    repeat: Flag, default "false";
+    STEADY;
     LIMIT;
     KEEPS;
     ONCE;

@@ -42,7 +42,7 @@ pub(super) struct Reader<'a> {
     /// Whether the file differs from what the client has printed.
     pub is_masked: bool,
     file: BufWriter<File>,
-    record: Record<'a>,
+    pub record: Record<'a>,
     pub completed: u64,
     pub operations: Operations,
     pub recovery: Recovery<'a>,

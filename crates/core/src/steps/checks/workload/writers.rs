@@ -11,8 +11,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::pace::Pace;
 use super::reader::{Reader, WAITING};
+use super::rounds::Rounds;
 use crate::step::*;
 use crate::steps::faults::fill_volumes::warn_of_few_writes;
+use crate::steps::steady::watch::Watch;
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::{Contract, Rules};
 use crate::steps::work::error::WorkError;
@@ -26,18 +28,28 @@ const DEFAULT_COUNT: usize = 10;
 #[derive(PartialEq, Serialize)]
 pub(super) struct Writers {
     pub contract: Contract,
-    rules: Rules,
-    every: Option<Duration>,
-    count: Option<usize>,
+    pub rules: Rules,
+    pub every: Option<Duration>,
+    pub count: Option<usize>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    length: Option<Duration>,
+    pub length: Option<Duration>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rounds: Option<Rounds>,
+    /// Whether only the rule `steady` ends it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_soak: bool,
 }
 
 impl Writers {
-    pub fn read(fields: &mut Fields<'_, '_>, is_beside: bool) -> Result<Option<Self>, Incomplete> {
+    pub fn read(
+        fields: &mut Fields<'_, '_>,
+        is_beside: bool,
+        is_steady: bool,
+    ) -> Result<Option<Self>, Incomplete> {
         let Some(contract) = Contract::read(fields)? else {
             for key in [
                 "every", "count", "for", "limit", "keeps", "once", "agrees", "recovers",
+                "together", "servers", "repeat",
             ] {
                 if let Some(node) = fields.take(key) {
                     fields.wrong::<()>(key, node, "left out without `write` and `read`");
@@ -61,19 +73,30 @@ impl Writers {
         let length = fields.span("for");
         // Growing pauses would hide an outage.
         let steady = fields.take("max_outage").map(|_| SHORTEST_INTERVAL);
+        let rounds = Rounds::read(fields)?;
+        let has_no_end = !is_beside && length.is_none() && count.is_none();
+        let is_soak = has_no_end && is_steady && rounds.is_none();
+        let usual_count = rounds
+            .as_ref()
+            .map_or(DEFAULT_COUNT, Rounds::count_usual_writes);
         Ok(Some(Self {
             contract,
             rules: Rules::read(fields),
             every: fields.span("every").or(steady),
-            count: count.or((!is_beside && length.is_none()).then_some(DEFAULT_COUNT)),
+            count: count.or((has_no_end && !is_soak).then_some(usual_count)),
             length,
+            rounds,
+            is_soak,
         }))
     }
 
     async fn time_one_piece(&self, client: &Client<'_>) -> Result<Duration, WorkError> {
-        let first = client.begin(self.rules).await?;
+        // Rounds look for races, and one `write` can have a race in itself. So its double is left to the rules.
+        let once = self.rules.once.filter(|_| self.rounds.is_none());
+        let first = client.begin(Rules { once, ..self.rules }).await?;
         let time = first.write_time + first.lag;
-        if self.every.is_some() || time < SHORTEST_INTERVAL {
+        if self.every.is_some() || self.rounds.is_some() || self.is_soak || time < SHORTEST_INTERVAL
+        {
             return Ok(time);
         }
         // The first one may have waited for a service that was still starting.
@@ -87,6 +110,7 @@ impl Writers {
         cx: StepContext<'_>,
         reader: &mut Reader<'_>,
         grace: Duration,
+        watch: Option<&Watch<'_>>,
     ) -> Result<Result<(), Failure>, Failure> {
         let client = Client::open(cx, &self.contract).await?;
         let usual_time = match self.time_one_piece(&client).await {
@@ -103,7 +127,8 @@ impl Writers {
             grace,
             usual_time,
         };
-        let (result, ()) = tokio::try_join!(writing.run().map(Ok), reader.read(lines, cx.scope))?;
+        let (result, ()) =
+            tokio::try_join!(writing.run(watch).map(Ok), reader.read(lines, cx.scope))?;
         reader.finish().await?;
         if result.is_ok() {
             let text = if has_failed_steps(cx) {
@@ -118,22 +143,26 @@ impl Writers {
 }
 
 /// One run of the writers. Dropping it ends the history.
-struct Writing<'a> {
-    cx: StepContext<'a>,
-    writers: &'a Writers,
-    client: &'a Client<'a>,
+pub(super) struct Writing<'a> {
+    pub cx: StepContext<'a>,
+    pub writers: &'a Writers,
+    pub client: &'a Client<'a>,
     history: mpsc::Sender<(u64, Line)>,
-    end_of_input: CancellationToken,
+    pub end_of_input: CancellationToken,
     /// The time that open writes get after that.
     grace: Duration,
     /// The time that one piece of work takes without a fault.
-    usual_time: Duration,
+    pub usual_time: Duration,
 }
 
 impl Writing<'_> {
-    async fn run(self) -> Result<(), WorkError> {
+    async fn run(self, watch: Option<&Watch<'_>>) -> Result<(), WorkError> {
         let first = self.client.book().entries.len();
-        self.write_until_end().await?;
+        match (&self.writers.rounds, watch) {
+            (Some(rounds), _) => Box::pin(self.write_in_rounds(rounds)).await?,
+            (None, Some(watch)) if self.writers.is_soak => Box::pin(self.soak(watch)).await?,
+            _ => self.write_until_end().await?,
+        }
         let last = self.client.book().entries.len();
         // A fault may still be in force, so missing work would prove nothing.
         if has_failed_steps(self.cx) {
@@ -200,8 +229,12 @@ impl Writing<'_> {
         tokio::time::sleep(wanted.saturating_sub(waited)).await;
     }
 
-    async fn write_one(&self) -> Result<bool, WorkError> {
-        let (piece, id) = self.client.new_piece();
+    pub async fn write_one(&self) -> Result<bool, WorkError> {
+        self.write(self.client.new_piece().0).await
+    }
+
+    pub async fn write(&self, piece: usize) -> Result<bool, WorkError> {
+        let id = self.client.book().id(piece);
         self.print(format!("invoke {piece} add work {id}")).await;
         let is_acknowledged = self.client.write(piece).await?;
         let outcome = if is_acknowledged { "ok" } else { "info" };

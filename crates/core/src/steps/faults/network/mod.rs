@@ -1,5 +1,6 @@
 //! Faults of the links between members. Each declares its effect with the trait in `shared`.
 
+pub(crate) mod answer;
 pub(crate) mod corrupt;
 pub(crate) mod delay;
 pub(crate) mod dns;
@@ -24,4 +25,5 @@ steps! {
     fault limit::Limit;
     fault reset::Reset;
     fault dns::Dns;
+    step answer::AnswerStep;
 }

@@ -1,19 +1,34 @@
-//! The taps of a sweep, and the members behind the addresses that they report.
+//! The taps of a step, and the members behind the addresses that they report.
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
 
-use banquet_network::links::tap::{Message, Mode, Report, Taps};
+use banquet_network::links::tap::{Decision, Message, Mode, Report, Taps};
+use banquet_sdk::Feature;
 use banquet_system::tasks::join_all;
 
-use super::naming::{Link, Sighting};
-use crate::matrix::Replicas;
 use crate::matrix::steps::names::meant;
+use crate::matrix::{Cluster, Replicas};
 use crate::step::*;
 use crate::timeline::work::{MessageFault, WRITER};
 
+/// Its sides are services.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Link {
+    pub client: String,
+    pub server: String,
+}
+
+/// A message with the suites of its sides.
+pub(crate) struct Sighting {
+    pub link: Link,
+    pub client: String,
+    pub server: String,
+    pub message: Message,
+}
+
 /// Besides suites, patterns and roles, it takes the name that a diagram gives to replicas.
-pub(super) fn find_suites(name: &str, members: &[&Instance], replicas: &Replicas) -> Vec<String> {
+pub(crate) fn find_suites(name: &str, members: &[&Instance], replicas: &Replicas) -> Vec<String> {
     let suites = meant(name, members);
     if suites.is_empty() {
         return replicas.0.get(name).cloned().unwrap_or_default();
@@ -21,15 +36,73 @@ pub(super) fn find_suites(name: &str, members: &[&Instance], replicas: &Replicas
     suites.into_iter().map(String::from).collect()
 }
 
+fn list_members(cluster: Option<&Cluster>) -> Vec<&Instance> {
+    let members = cluster.into_iter().flat_map(|cluster| &cluster.members);
+    members.map(AsRef::as_ref).collect()
+}
+
+/// Refuses the step `word` unless each of `names` stands for a member. Returns whether they do.
+pub(crate) fn require_members(
+    requirements: &mut Requirements<'_>,
+    word: &str,
+    names: &[String],
+    replicas: &Replicas,
+) -> bool {
+    let members = list_members(requirements.cluster());
+    let is_unknown =
+        |name: &&String| !members.is_empty() && find_suites(name, &members, replicas).is_empty();
+    let Some(name) = names.iter().find(is_unknown) else {
+        return true;
+    };
+    let suites: Vec<&str> = members.iter().map(|member| member.suite.as_str()).collect();
+    requirements.refuse_file(
+        format!("`{word}`: `{name}` is neither a member nor a role"),
+        &format!("The members are: {}.", suites.join(", ")),
+    );
+    false
+}
+
+/// Refuses the step `word` unless the drivers of its `servers` have taps.
+pub(crate) fn require_taps(
+    requirements: &mut Requirements<'_>,
+    word: &str,
+    servers: &[String],
+    replicas: &Replicas,
+) {
+    let mut members = list_members(requirements.cluster());
+    let selection = Selection::new(&[], servers, &members, replicas);
+    members.retain(|member| selection.has_server(&member.suite));
+    for member in members {
+        let name = &member.driver.name;
+        let Ok(driver) = requirements.registry().driver(name) else {
+            continue;
+        };
+        let error = if driver.network().has_taps() {
+            driver.lacks(
+                &requirements.context(member, Kind::Driver),
+                Feature::PeerRules,
+            )
+        } else {
+            let error = Error::unsupported(format!(
+                "`{word}`: driver {name} cannot see single messages"
+            ));
+            Some(error.hint("Use the driver sandbox, docker or compose, or name only such members in `servers`."))
+        };
+        if let Some(error) = error {
+            requirements.refuse(error);
+        }
+    }
+}
+
 /// The suites whose connections get faults. `None` stands for all.
 #[derive(Default)]
-pub(super) struct Selection {
+struct Selection {
     clients: Option<BTreeSet<String>>,
     servers: Option<BTreeSet<String>>,
 }
 
 impl Selection {
-    pub fn new(
+    fn new(
         clients: &[String],
         servers: &[String],
         members: &[&Instance],
@@ -47,7 +120,7 @@ impl Selection {
         }
     }
 
-    pub(crate) fn has_server(&self, suite: &str) -> bool {
+    fn has_server(&self, suite: &str) -> bool {
         self.servers
             .as_ref()
             .is_none_or(|servers| servers.contains(suite))
@@ -60,7 +133,7 @@ impl Selection {
     }
 }
 
-pub(super) struct Network<'a> {
+pub(crate) struct Network<'a> {
     pub taps: Taps,
     machines: Vec<Machine<'a>>,
     selection: Selection,
@@ -81,11 +154,7 @@ impl<'a> Network<'a> {
         servers: &[String],
         replicas: Replicas,
     ) -> Self {
-        let members = cx
-            .planned_cluster()
-            .into_iter()
-            .flat_map(|cluster| &cluster.members);
-        let members: Vec<&Instance> = members.map(AsRef::as_ref).collect();
+        let members = list_members(cx.planned_cluster());
         let machines = members
             .iter()
             .filter_map(|member| cx.cluster().machine_named(&member.name));
@@ -156,9 +225,9 @@ impl<'a> Network<'a> {
     /// Whether `fault` may hit a connection between these suites.
     pub(crate) fn allows(&self, fault: MessageFault, client: &str, server: &str) -> bool {
         let is_possible = match fault {
-            MessageFault::Cut | MessageFault::Hold => true,
             MessageFault::KillClient => self.killable.contains(client),
             MessageFault::KillServer => self.killable.contains(server),
+            _ => true,
         };
         is_possible && self.selection.has_client(client) && self.selection.has_server(server)
     }
@@ -180,6 +249,28 @@ impl<'a> Network<'a> {
                 self.taps.remove(&suite);
             }
         }
+    }
+
+    /// Taps only the chosen servers, and lets each of their messages wait for a decision. Call it again for those that
+    /// have restarted.
+    pub async fn ask_servers(&mut self) -> Result<(), Failure> {
+        self.tapped.retain(|suite| self.selection.has_server(suite));
+        let result = self.start_missing_taps().await;
+        self.refresh_addresses().await;
+        self.taps.begin("", |_| Mode::Ask).await;
+        result
+    }
+
+    pub fn has_all_taps(&self) -> bool {
+        self.tapped.iter().all(|suite| self.taps.contains(suite))
+    }
+
+    /// Returns false if the tap has ended.
+    pub async fn decide(&mut self, sighting: &Sighting, decision: Decision) -> bool {
+        let Sighting {
+            server, message, ..
+        } = sighting;
+        self.taps.decide(server, message, decision).await
     }
 
     async fn start_missing_taps(&mut self) -> Result<(), Failure> {

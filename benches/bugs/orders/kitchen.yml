@@ -1,0 +1,1 @@
+explore: {outside: [provider, partner]}
