@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_core::explore::{
-    Exploration, Finding, ServiceMap, Severity, Trial, is_optional, list_faults,
+    Exploration, Finding, ServiceMap, Severity, Trial, is_only_work, is_optional, list_faults,
 };
 use banquet_core::plan::and_more;
 use banquet_core::timeline::growth::Growth;
@@ -340,6 +340,17 @@ pub fn headline(results: &Exploration) -> String {
         );
     }
     let chosen = hit + results.not_covered.without_fault.len();
+    if chosen == 0
+        && results
+            .experiments
+            .iter()
+            .all(|trial| is_only_work(&trial.fault))
+    {
+        return format!(
+            "{findings} in {done} of {}, without a fault",
+            count_of(planned, "experiment")
+        );
+    }
     format!(
         "{findings} in {done} of {}, on {hit} of {}",
         count_of(planned, "experiment"),

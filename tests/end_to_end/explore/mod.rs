@@ -3,6 +3,7 @@
 
 mod compose;
 mod copies;
+mod no_crash;
 mod upgrade;
 mod work;
 

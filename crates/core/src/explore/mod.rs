@@ -44,7 +44,7 @@ pub use model::{
     Settings, Severity, Since, Status, Trial, Update, Upgrade, Way,
 };
 pub use run::explore;
-pub use scenarios::{describe_fault, is_optional, list_faults};
+pub use scenarios::{describe_fault, is_only_work, is_optional, list_faults};
 
 use crate::state::{Found, Lock, Project};
 

@@ -8,9 +8,6 @@ use serde::{Deserialize, Serialize};
 
 const KIB: f64 = 1024.0;
 
-/// A hint for the case that the growth is meant.
-pub(crate) const LEAK_ADVICE: &str = "If this is a cache that stops later, give it a smaller size for the test, or give the rule more time. If the member stores data, name it in `stores` of `steady`.";
-
 /// The earlier ones explain the later ones: a connection is also an open file, and a thread needs memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -70,7 +67,7 @@ impl Growth {
         matches!(self.verdict, Verdict::Leak | Verdict::Exhausted)
     }
 
-    /// A clause, such as "api holds 4 connections to db more after each 100 writes".
+    /// A clause, such as "api holds 4 more connections to db after each 100 writes".
     pub fn describe_rate(&self) -> String {
         let Self { member, unit, .. } = self;
         let each = self.last.saturating_sub(self.first) as f64 / self.work.max(1) as f64;

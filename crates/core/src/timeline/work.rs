@@ -262,6 +262,26 @@ impl Message {
 }
 
 impl Sweep {
+    /// Whether its culprit is a request without an answer, on which the client was not seen to give up.
+    pub(crate) fn has_endless_wait(&self) -> bool {
+        self.outlasted > 0
+            && self
+                .culprit
+                .is_some_and(|point| point.fault == MessageFault::Hang)
+    }
+
+    /// The story stays only if it is about that message.
+    pub(crate) fn with_culprit(mut self, culprit: Option<Point>) -> Self {
+        let struck = self
+            .story
+            .iter()
+            .find(|passage| passage.fate == Fate::Struck);
+        if struck.map(|passage| passage.message) != culprit.map(|point| point.message) {
+            self.story.clear();
+        }
+        Self { culprit, ..self }
+    }
+
     pub(crate) fn describe_outlasted(&self) -> Option<String> {
         (self.outlasted > 0).then(|| {
             format!(

@@ -256,7 +256,7 @@ impl Facts {
     /// A request without an answer, on which its client was not seen to give up.
     pub(super) fn find_endless_wait(&self) -> Option<Strike<'_>> {
         let strike = self.find_any_strike();
-        strike.filter(|strike| strike.fault == MessageFault::Hang && strike.sweep.outlasted > 0)
+        strike.filter(|strike| strike.sweep.has_endless_wait())
     }
 
     /// A crash of the server is like a cut for its client, but the server may also have lost something itself.

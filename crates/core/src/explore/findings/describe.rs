@@ -14,10 +14,13 @@ use crate::explore::model::{
 use crate::explore::rules::{Breach, Symptom};
 use crate::explore::scenarios::NEW_ADDRESS;
 use crate::news::Shapes;
+use crate::timeline::growth::Verdict;
 use crate::timeline::work::{Piece, Problem};
 
 /// A file name must stay below the limits of file systems.
 const NAME_LENGTH: usize = 120;
+const CACHE_HINT: &str =
+    "If this is a cache that stops later, make it smaller for the test, or raise `--budget`.";
 
 /// The inputs of a finding, besides its run.
 pub(crate) struct Describer<'a> {
@@ -56,10 +59,24 @@ impl Describer<'_> {
         let hit = faults.iter().flat_map(|round| round.cast.members());
         let members: BTreeSet<&String> = hit.chain(&breach.members).chain(involved).collect();
         let members: Vec<String> = members.into_iter().cloned().collect();
-        let quoted = news.quote_for_finding(&members);
+        let mut quoted = news.quote_for_finding(&members);
+        // A mock complains about the resets of a wrong answer, which says nothing about the user's code.
+        quoted.retain(|line| {
+            let is_of_mock = line
+                .split(' ')
+                .next()
+                .is_some_and(|source| self.stack.is_outside(source));
+            !is_of_mock || work.iter().any(|piece| line.contains(&piece.id))
+        });
         let error = breach.error.iter().map(|error| format!("check | {error}"));
         let (name, prelude) = name_with_earlier(experiment, earlier);
-        let advice = problem.map(Problem::advice);
+        let may_be_cache = seen
+            .trace
+            .find_leak()
+            .is_some_and(|leak| leak.verdict == Verdict::Leak);
+        let advice = problem
+            .map(Problem::advice)
+            .or(may_be_cache.then_some(CACHE_HINT));
         let is_held = stage.is_some_and(|stage| !stage.controls.is_empty());
         let advice = advice.or(is_held.then_some(HOLD_HINT)).unwrap_or_default();
         let hint = self.find_missing_start(experiment, symptom);

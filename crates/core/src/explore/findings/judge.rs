@@ -107,6 +107,7 @@ pub(crate) fn summarize(experiment: &Experiment, seen: &Observation) -> Trial {
     let trace = &seen.trace;
     let during = trace.repetitions(Phase::Watch);
     let after = trace.repetitions(Phase::Recovery);
+    let has_fault = experiment.scenario.has_fault();
     let recovery = after.and_then(|runs| Some((runs, runs.recovered_at.filter(|_| runs.passed)?)));
     let outage = during.zip(recovery).map(|(during, (after, recovered_at))| {
         let end = during.passing_since.unwrap_or(after.began);
@@ -122,7 +123,9 @@ pub(crate) fn summarize(experiment: &Experiment, seen: &Observation) -> Trial {
         services: experiment.cast.services().cloned().collect(),
         undecided: find_doubt(experiment, trace),
         outage: outage.map(to_seconds),
-        recovery: recovery.map(|(runs, end)| to_seconds(end - runs.began)),
+        recovery: recovery
+            .filter(|_| has_fault)
+            .map(|(runs, end)| to_seconds(end - runs.began)),
         noticed: during.iter().chain(&after).any(|runs| runs.failures > 0),
         restarted: trace.has_restarts(),
         survived: during.map(|runs| runs.passing_since.is_some()),

@@ -52,6 +52,7 @@ impl Symptom {
         let Self { rule, breach } = self;
         let writes = breach.problem.as_ref().map_or(0, |problem| problem.count);
         match breach.severity {
+            Severity::Damage if let Some(words) = breach.symptom => words.into(),
             Severity::Damage => describe_damage(rule.word, writes),
             Severity::Delay => describe_delay(rule.word, breach.lasted, breach.is_lower_bound),
         }

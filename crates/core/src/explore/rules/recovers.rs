@@ -95,6 +95,7 @@ fn judge(case: &Case<'_>, trace: &Trace) -> Option<Breach> {
             Breach::delay(message, lasted)
         }
     };
+    breach.symptom = (!case.experiment.scenario.has_fault()).then_some("fails the check");
     breach.error = measured.and_then(last_error);
     (breach.severity == Severity::Damage || !trace.may_have_awaited_restart()).then_some(breach)
 }

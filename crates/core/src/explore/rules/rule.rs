@@ -137,6 +137,8 @@ pub(crate) struct Breach {
     pub message: String,
     /// For its trial, if the words of its rule would say less.
     pub words: Option<String>,
+    /// The same for its finding too.
+    pub symptom: Option<&'static str>,
     pub lasted: Duration,
     /// Whether the measurement has ended before the failure.
     pub is_lower_bound: bool,
@@ -157,6 +159,7 @@ impl Breach {
             severity: Severity::Delay,
             message,
             words: None,
+            symptom: None,
             lasted,
             is_lower_bound: false,
             members: Vec::new(),

@@ -2,6 +2,7 @@
 
 use super::rule::{Breach, Case, Rule};
 use crate::explore::model::Trace;
+use crate::timeline::growth::Resource;
 
 pub(crate) static STEADY: Rule = Rule {
     word: "steady",
@@ -16,6 +17,12 @@ fn judge(_: &Case<'_>, trace: &Trace) -> Option<Breach> {
     let leak = trace.find_leak()?;
     let message = format!("Without a fault, {}.", leak.describe_rate());
     Some(Breach {
+        symptom: Some(match leak.resource {
+            Resource::Connections => "leaks connections",
+            Resource::Files => "leaks files",
+            Resource::Threads => "leaks threads",
+            Resource::Memory => "leaks memory",
+        }),
         members: vec![leak.member.clone()],
         ..Breach::damage(message)
     })

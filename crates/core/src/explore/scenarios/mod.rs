@@ -102,7 +102,7 @@ pub(super) fn switches_off(fault: &str) -> bool {
 }
 
 /// Whether the experiments with this word in place of a fault only do work.
-pub(super) fn is_only_work(fault: &str) -> bool {
+pub fn is_only_work(fault: &str) -> bool {
     ALL.iter()
         .any(|scenario| scenario.fault == fault && !scenario.has_fault())
 }

@@ -174,7 +174,8 @@ impl Search<'_> {
 
     /// Fails if `trace` shows that a `--read` returns only a page, and asks for a test if it may.
     pub(super) fn look_for_page(&mut self, trace: &Trace) -> Result<(), Failure> {
-        if trace.find_leak().is_some() {
+        // Both explain why the work has stopped.
+        if trace.find_leak().is_some() || trace.sweep().is_some_and(Sweep::has_endless_wait) {
             return Ok(());
         } else if let Some(page) = trace.find_stalled_read() {
             self.pages.entry(page).or_insert(false);
@@ -276,7 +277,7 @@ impl Search<'_> {
         let mut experiment = recall(loss.suspect);
         let culprit = loss.damage.iter().find_map(|damage| damage.point);
         let sweep = seen.trace.sweep().cloned();
-        let sweep = sweep.map(|sweep| Sweep { culprit, ..sweep });
+        let sweep = sweep.map(|sweep| sweep.with_culprit(culprit));
         experiment.first_message = culprit.map(|point| point.message);
         let pieces = loss.damage.iter().map(|damage| damage.piece.clone());
         let problem = Problem::from_pieces(loss.damage[0].kind, pieces);

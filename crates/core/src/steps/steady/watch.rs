@@ -14,7 +14,7 @@ use super::trend::LEAST_WORK;
 use super::{Steady, resolve};
 use crate::step::*;
 use crate::timeline::Observed;
-use crate::timeline::growth::{Growth, LEAK_ADVICE, Verdict};
+use crate::timeline::growth::{Growth, Verdict};
 use crate::timeline::members::Change;
 
 /// The pause between two samples is this part of the time so far, so a long run needs few more of them.
@@ -304,5 +304,5 @@ fn describe_leaks(growth: &[Growth]) -> Failure {
     {
         message += &format!("\n  {}", other.describe_rate());
     }
-    Failure::verdict(Cause::Verify, message).hint(LEAK_ADVICE)
+    Failure::verdict(Cause::Verify, message).hint("If this is a cache that stops later, make it smaller for the test, or give it more work. If the member stores data, name it in `stores` of `steady`.")
 }

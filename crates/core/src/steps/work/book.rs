@@ -211,6 +211,12 @@ impl Book {
         own.find_map(|piece| self.entries[piece].point)
     }
 
+    /// The first point of a sweep whose piece is damaged now, with that damage.
+    pub fn find_struck_damage(&self, rules: &Rules) -> Option<(Point, ProblemKind)> {
+        let mut entries = self.entries.iter();
+        entries.find_map(|entry| entry.point.zip(entry.find_damage(rules)))
+    }
+
     /// The position of a source that lacks the newest piece, although that was acknowledged.
     pub(super) fn find_lagging(&self) -> Option<usize> {
         let newest = self.entries.last()?;

@@ -37,6 +37,18 @@ impl Trials<'_, '_> {
         })
     }
 
+    /// A search judges missing work only later. If an HTTP request was struck, it then needs the story for the cause.
+    pub(super) async fn explain_deferred_loss(&mut self) {
+        let first = self.client.book().find_struck_damage(&self.program.rules);
+        if let Some((point, kind)) = first
+            && self.report.messages[point.message].is_http
+            && kind != ProblemKind::Doubled
+            && point.fault != MessageFault::Hang
+        {
+            self.report.story = self.record_story(point, kind).await;
+        }
+    }
+
     async fn damage_again(&mut self, piece: usize, point: Point, kind: ProblemKind) -> Option<Run> {
         let (client, rules) = (self.client, self.program.rules);
         let message = &self.recording.learnt.messages[point.message];

@@ -66,7 +66,10 @@ impl<'a> Trials<'_, 'a> {
 
         let result = self.try_points(&points).await;
         match &result {
-            Ok(()) => self.report.culprit = None,
+            Ok(()) => {
+                self.report.culprit = None;
+                self.explain_deferred_loss().await;
+            }
             Err(WorkError::Problem(problem)) if problem.kind == ProblemKind::Paged => {
                 self.report.culprit = None;
             }
