@@ -235,16 +235,17 @@ while (1) {
     fn call_to_another_host_ends_the_exploration_unless_it_is_allowed() {
         // No machine has this address of the cluster's own network.
         let call = r#"send IO::Socket::INET->new(PeerAddr => "$1.250:8125", Proto => "udp"), "sold", 0 if shift =~ /(.*)\./"#;
-        let check = format!("perl -MIO::Socket -e '{call}' {{{{peers.provider.address}}}}");
-        let settings = json!({"explore": {"check": check, "from": "shop", "write": null, "read": null, "outside": null}});
-        let project = fixture("none").file("kitchen.local.yml", &settings.to_string());
+        let check = format!("perl -MIO::Socket -e '{call}' {{{{peers.store.address}}}}");
+        let settings = json!({"explore": {"check": check, "from": "web"}});
+        let project =
+            Project::copy_of("fixtures/explore").file("kitchen.local.yml", &settings.to_string());
         let ran = project.start("explore").wait_while_it_prints();
         ran.exits(3)
             .complains(".250:8125, outside of the cluster")
-            .complains("--allow-outside shop")
+            .complains("--allow-outside web")
             .prints_no("Experiments");
         let ran = project
-            .start("explore --allow-outside shop --experiment 'pause provider'")
+            .start("explore --allow-outside web --experiment 'pause store'")
             .wait_while_it_prints();
         ran.prints(".250:8125 outside of the cluster")
             .prints("Experiments");

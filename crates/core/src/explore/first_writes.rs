@@ -6,6 +6,7 @@ use super::baseline::require_pass;
 use super::lab::copy::Lab;
 use super::lab::journal::Journal;
 use super::outside::Guard;
+use super::rules::ONCE;
 use super::scripts::writer::Writer;
 use crate::event::Failure;
 use crate::explore::model::{Observation, Phase, Trace};
@@ -36,7 +37,7 @@ pub(super) async fn try_writes(
         seen = time_writes(lab, writer, count.min(MAX_TIMED_WRITES)).await?;
     }
     let is_check = seen.trace.failed_phase() == Some(Phase::Health);
-    let is_damage = is_check || shows_damage(&seen.trace, writer);
+    let is_damage = is_check || shows_damage(lab, writer, &seen.trace).await?;
     let failure = match require_pass(seen, writer, &[]) {
         Ok(seen) => {
             runs.push(seen);
@@ -54,14 +55,18 @@ pub(super) async fn try_writes(
 }
 
 /// Whether the cluster is to blame for the failure of the writes, and not the commands.
-fn shows_damage(trace: &Trace, writer: &Writer<'_>) -> bool {
-    let Some(problem) = trace.work_problem() else {
-        return false;
+async fn shows_damage(lab: &Lab<'_>, writer: &Writer<'_>, trace: &Trace) -> Result<bool, Failure> {
+    let Some(problem) = trace.work_problem().filter(|_| !writer.stack.is_upgrade()) else {
+        return Ok(false);
     };
-    // If the very first id is doubled, a `write` with several requests may race with itself.
-    let may_be_race = !problem.pieces.is_empty() && writer.write_messages > 1;
-    let is_broken = problem.kind.rule().is_some() && trace.find_stalled_read().is_none();
-    (is_broken || may_be_race) && !writer.stack.is_upgrade()
+    if problem.kind.rule().is_some() || problem.pieces.is_empty() {
+        return Ok(problem.kind.rule().is_some() && trace.find_stalled_read().is_none());
+    }
+    // The very first id is doubled. A `write` with several requests may race with itself.
+    let mut line = writer.work_control(1);
+    line.step["workload"][ONCE.key] = false.into();
+    let seen = lab.continue_with("one write", writer, &[line]).await?;
+    Ok(count_write_messages(lab, writer, &seen.trace).await > 1)
 }
 
 /// The messages of one `write`. The `workload` has also run `read`, which is therefore measured by itself.

@@ -308,7 +308,7 @@ pub struct NotCovered {
     pub finished_jobs: Vec<String>,
     /// Members whose traffic is unknown.
     pub not_measured: Vec<String>,
-    /// The points and links that each sweep has left out, by experiment.
+    /// The points and links that each sweep has left out, and the gaps of a soak, by experiment.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub messages: BTreeMap<String, Vec<String>>,
     /// The sweeps that can reach no message.

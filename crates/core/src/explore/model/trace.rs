@@ -262,6 +262,13 @@ impl Trace {
         })
     }
 
+    pub fn list_caveats(&self) -> impl Iterator<Item = &String> {
+        self.list_observed().filter_map(|observed| match observed {
+            Observed::Caveat { text } => Some(text),
+            _ => None,
+        })
+    }
+
     /// The one that explains the others.
     pub fn find_leak(&self) -> Option<&Growth> {
         self.list_growth().find(|growth| growth.is_leak())

@@ -16,7 +16,7 @@ use crate::explore::model::{
     Effect, Experiment, Exploration, Form, JobEnd, Observation, Phase, Trace, Update, refuse,
 };
 use crate::explore::rules::Purpose;
-use crate::explore::scenarios::{self, SWEEP_CUT};
+use crate::explore::scenarios::{self, SOAK, SWEEP_CUT};
 use crate::timeline::work::ProblemKind;
 
 /// After so many experiments in a row without a result, more would be in vain.
@@ -230,7 +230,13 @@ impl Search<'_> {
         if let Some(sweep) = trace.sweep() {
             results.add_sweep(&name, sweep);
         }
-        results.growth.extend(trace.list_growth().cloned());
+        if experiment.fault() == SOAK.fault {
+            results.growth.extend(trace.list_growth().cloned());
+            let gaps: Vec<String> = trace.list_caveats().cloned().collect();
+            if !gaps.is_empty() {
+                results.not_covered.messages.insert(name.clone(), gaps);
+            }
+        }
         results.experiments.push(summarize(&experiment, seen));
         // The user sees the result before the suspicions that it raises.
         let position = self.register.notices.len();

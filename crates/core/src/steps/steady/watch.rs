@@ -24,6 +24,8 @@ const SAMPLE_LIMIT: Duration = Duration::from_secs(30);
 /// A cluster is not called steady before this time, nor before `LEAST_WORK` unless that takes `LONG_TIME`.
 const LEAST_TIME: Duration = Duration::from_secs(12);
 const LONG_TIME: Duration = Duration::from_secs(45);
+/// A growth is followed for this multiple of its time if the work is too slow for `LEAST_WORK`.
+const SLOW_WORK_FACTOR: u32 = 3;
 /// Noise can hide a growth for a moment, so it counts for this share of the time so far.
 const MEMORY_SHARE: u32 = 5;
 
@@ -70,11 +72,12 @@ impl<'a> Watch<'a> {
     /// Whether more work would not change the verdict, or may not follow.
     pub fn is_decided(&self) -> bool {
         let elapsed = self.began.elapsed();
-        let has_enough = elapsed >= LONG_TIME
-            || (elapsed >= LEAST_TIME && self.work.load(Ordering::Relaxed) >= LEAST_WORK);
+        let has_work = self.work.load(Ordering::Relaxed) >= LEAST_WORK;
+        let has_enough = elapsed >= LONG_TIME || (elapsed >= LEAST_TIME && has_work);
+        let longest = self.steady.within * if has_work { 1 } else { SLOW_WORK_FACTOR };
         let is_flat = *locked(&self.suspected_at) + elapsed / MEMORY_SHARE < elapsed;
         (has_enough && is_flat)
-            || elapsed >= self.steady.within
+            || elapsed >= longest
             || self.has_leak(!self.list_killed().is_empty())
     }
 

@@ -151,6 +151,10 @@ impl Describe for AnswerStep {
         )]
     }
 
+    fn lasts_throughout(&self) -> bool {
+        true
+    }
+
     fn require(&self, requirements: &mut Requirements<'_>) {
         let replicas = find_replicas(requirements.cluster());
         let names = [&self.clients[..], &self.servers].concat();
