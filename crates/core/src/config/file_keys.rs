@@ -119,8 +119,8 @@ pub(crate) const READS: Type = Type::Either(&[
 pub(crate) const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
 
 pub(crate) const ANSWERS: Key = key! {
-    /// The wrong answers to HTTP requests: statuses, and `html` for a page with status 200.
-    answers: Either(&[TEXT_OR_NUMBER, List(&TEXT_OR_NUMBER)]), default "429, 500 and 503, and `html` only after the work"
+    /// The wrong answers to HTTP requests: statuses, `html` for a page with status 200, and `partial` for a body that breaks off.
+    answers: Either(&[TEXT_OR_NUMBER, List(&TEXT_OR_NUMBER)]), default "429, 500 and 503, and after the work also `html` and `partial`"
 };
 
 const EXPLORE: &[Key] = keys! {

@@ -28,6 +28,8 @@ pub enum Answer {
     Status(u16),
     /// A page with status 200.
     Html,
+    /// Status 200, and a body that ends too early.
+    Partial,
 }
 
 impl MessageFault {
@@ -77,15 +79,17 @@ impl MessageFault {
 }
 
 impl Answer {
-    /// Takes a final status, or `html`.
+    /// Takes a final status, `html` or `partial`.
     pub(crate) fn parse(word: &str) -> Option<Self> {
-        let status = word
-            .parse()
-            .ok()
-            .filter(|status| (200..600).contains(status));
-        status
-            .map(Self::Status)
-            .or((word == "html").then_some(Self::Html))
+        match word {
+            "html" => Some(Self::Html),
+            "partial" => Some(Self::Partial),
+            _ => word
+                .parse()
+                .ok()
+                .filter(|status| (200..600).contains(status))
+                .map(Self::Status),
+        }
     }
 
     /// The input of [`Self::parse`].
@@ -93,6 +97,7 @@ impl Answer {
         match self {
             Self::Status(status) => status.to_string(),
             Self::Html => "html".into(),
+            Self::Partial => "partial".into(),
         }
     }
 }
@@ -102,6 +107,7 @@ impl fmt::Display for Answer {
         match self {
             Self::Status(status) => write!(formatter, "status {status}"),
             Self::Html => formatter.write_str("a page of HTML"),
+            Self::Partial => formatter.write_str("half an answer"),
         }
     }
 }

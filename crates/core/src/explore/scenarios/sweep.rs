@@ -8,7 +8,7 @@ use super::kill::KILL;
 use crate::explore::model::{
     Cast, Effect, Experiment, Form, Hazard, Scenario, Script, Steps, Survey, Writers, seconds,
 };
-use crate::timeline::work::MessageFault;
+use crate::timeline::work::{Answer, MessageFault};
 
 pub(crate) static SWEEP_CUT: Scenario = Scenario {
     fault: "sweep-cut",
@@ -76,18 +76,14 @@ fn write_sweep(experiment: &Experiment, steps: Steps<'_>) -> Script {
         return Script::default();
     };
     let Cast { target, other } = &experiment.cast;
-    let has_answers = matches!(fault, MessageFault::Refuse(_));
-    let faults = if has_answers {
-        vec!["refuse", "fail"]
-    } else {
-        vec![fault.word()]
+    let (faults, answers) = match fault {
+        MessageFault::Refuse(_) => (vec!["refuse", "fail"], steps.stack.settings.answers.clone()),
+        // A sender of webhooks also repeats them by itself, in its own way. It loses no work by an error after the work.
+        MessageFault::Twice if target.is_outside => {
+            (vec!["twice", "fail"], Some(vec![Answer::Status(500)]))
+        }
+        _ => (vec![fault.word()], None),
     };
-    let answers = steps
-        .stack
-        .settings
-        .answers
-        .as_ref()
-        .filter(|_| has_answers);
     let keys = json!({
         "faults": faults,
         "answers": answers.map(|answers| answers.iter().map(|answer| answer.to_word()).collect::<Vec<_>>()),

@@ -304,7 +304,7 @@ impl<'a, 'p> Fields<'a, 'p> {
             self.wrong(
                 "answers",
                 node,
-                "a list of statuses from 200 to 599, and `html`",
+                "a list of statuses from 200 to 599, `html` and `partial`",
             )
         })
     }

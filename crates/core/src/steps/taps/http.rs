@@ -32,7 +32,7 @@ pub(crate) fn is_http(message: &Message) -> bool {
 pub(crate) fn write_answer(answer: Answer, body: Option<&str>) -> Vec<u8> {
     let status = match answer {
         Answer::Status(status) => status,
-        Answer::Html => 200,
+        Answer::Html | Answer::Partial => 200,
     };
     let known = StatusCode::from_u16(status).ok();
     let reason = known
@@ -40,6 +40,7 @@ pub(crate) fn write_answer(answer: Answer, body: Option<&str>) -> Vec<u8> {
         .unwrap_or("Error");
     let usual = match answer {
         Answer::Html => "<html><body><h1>We will be back soon</h1></body></html>".into(),
+        Answer::Partial => r#"{"id": "#.into(),
         _ if GATEWAY_ERRORS.contains(&status) => {
             format!("<html><body><h1>{reason}</h1></body></html>")
         }
@@ -57,7 +58,11 @@ pub(crate) fn write_answer(answer: Answer, body: Option<&str>) -> Vec<u8> {
     } else {
         ""
     };
-    let length = body.len();
+    let length = if answer == Answer::Partial {
+        2 * body.len() + 1
+    } else {
+        body.len()
+    };
     format!(
         "HTTP/1.1 {status} {reason}\r\nContent-Type: {kind}\r\nContent-Length: {length}\r\n{retry}Connection: close\r\n\r\n{body}"
     )

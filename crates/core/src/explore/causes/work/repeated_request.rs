@@ -18,7 +18,10 @@ fn find(facts: &Facts) -> Option<Explanation> {
         return find_receiver(facts).map(blame_server);
     }
     let strike = facts.find_strike()?;
-    if strike.fault == MessageFault::Twice {
+    let is_webhook = facts
+        .service(&strike.message.client)
+        .is_some_and(|client| client.is_outside);
+    if strike.fault == MessageFault::Twice || is_webhook {
         return Some(blame_server(&strike.message.server).with([strike.describe()]));
     }
     let sweep = strike.sweep;

@@ -130,8 +130,10 @@ fn read_faults(fields: &mut Fields<'_, '_>) -> Result<Vec<MessageFault>, Incompl
     for answer in chosen.as_deref().unwrap_or(&errors) {
         all.extend([Refuse(*answer), Fail(*answer)]);
     }
-    // For many clients, status 200 is all the proof that the work is done. So by default a page takes no work's place.
-    all.extend(chosen.is_none().then_some(Fail(Answer::Html)));
+    // For many clients, status 200 is all the proof that the work is done. So by default these take no work's place.
+    if chosen.is_none() {
+        all.extend([Fail(Answer::Html), Fail(Answer::Partial)]);
+    }
     all.extend([Hang, Twice]);
     let Some(words) = fields.words("faults") else {
         return Ok(usual.into());

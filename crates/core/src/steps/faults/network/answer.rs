@@ -19,7 +19,8 @@ use crate::verdict::text::count_of;
 const RENEWAL: Duration = Duration::from_millis(500);
 /// The client takes so much without an acknowledgement.
 const MAX_BODY: usize = 16 << 10;
-const WITH_HELP: &str = "write a status such as `with: 429`, or `html`, `hang` or `twice`";
+const WITH_HELP: &str =
+    "write a status such as `with: 429`, or `html`, `partial`, `hang` or `twice`";
 
 #[derive(Serialize)]
 pub(crate) struct AnswerStep {
@@ -49,8 +50,8 @@ impl Declare for AnswerStep {
                 method: Text, default "any";
                 /// Their path, without the query. `*` stands for any text.
                 path: Text, default "any";
-                /// A status, `html` for a page with status 200, `hang` for no answer ever, or `twice` to deliver the
-                /// request a second time.
+                /// A status, `html` for a page with status 200, `partial` for a body that breaks off, `hang` for no
+                /// answer ever, or `twice` to deliver the request a second time.
                 with: TEXT_OR_NUMBER, required;
                 /// The body of the answer, of at most 16 KiB.
                 body: Text, default "an error in JSON, or a page for 502 to 504";
