@@ -41,7 +41,12 @@ fn work_that_returns_before_it_counts_as_damage_is_not_lost() {
     let start = format!("{LOSES_ONCE}; later 100 move /data/aside /data/notes");
     let results = project_with_work("budget: 40s", &start).explore(|_| {});
     assert!(results.experiments.len() > 3 && results.seconds > 100.0);
-    assert_eq!(results.experiments[0].missing_writes, 0);
+    assert!(
+        results
+            .experiments
+            .iter()
+            .all(|trial| trial.missing_writes == 0)
+    );
     assert_eq!(results.cause(), None);
 }
 
@@ -61,7 +66,10 @@ fn loss_that_shows_after_its_experiment_has_a_reproducer_that_waits_for_it() {
 
 #[test]
 fn loss_outlives_an_interrupted_confirmation() {
-    let mut sim = project_with_work("budget: 1m, rules: {keeps: 1s}", LOSES_ONCE);
+    let mut sim = project_with_work(
+        "budget: 1m, rules: {keeps: 1s}, experiments: [kill db, stop db]",
+        LOSES_ONCE,
+    );
     let first = sim.explore(|options| {
         let stop = options.stop.soon.clone();
         tokio::spawn(async move {

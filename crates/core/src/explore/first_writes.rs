@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::baseline::require_pass;
+use super::first_failure::require_pass;
 use super::lab::copy::Lab;
 use super::lab::journal::Journal;
 use super::outside::Guard;

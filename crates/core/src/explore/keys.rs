@@ -12,6 +12,7 @@ use crate::explore::model::{
 };
 use crate::matrix::Replicas;
 use crate::matrix::values::fields::Fields;
+use crate::steps::taps::http::read_answers;
 
 impl Settings {
     pub fn read(config: &Config, problems: &mut Problems) -> Self {
@@ -52,7 +53,7 @@ impl Settings {
             idempotent: fields.flag("idempotent"),
             outside: fields.words("outside").unwrap_or_default(),
             allow_outside: fields.words("allow_outside").unwrap_or_default(),
-            answers: fields.answers(),
+            answers: read_answers(&mut fields),
             from: fields.text("from"),
             check_timeout: fields.span("check_timeout"),
             budget: fields.span("budget"),

@@ -1,10 +1,10 @@
 //! `kitchen explore`: chooses experiments, runs each as an ordinary test through a [`Session`](crate::Session), and
 //! judges its timeline. docs/design/explore.md has the reasons.
 //!
-//! `run` leads through it. The `baseline` starts the first copy, does the `first_writes`, and stops at calls to hosts
-//! `outside`. `copies` decides how many more take part, and the `dispatcher` then
-//! gives the jobs of the search to them. `keys` reads the settings, and `resume` the last results,
-//! which count only for the same `code`. `earlier` has the findings of earlier runs, and accepts them.
+//! `run` leads through it. The `baseline` starts the first copy, does the `first_writes`, explains a `first_failure`, and
+//! stops at calls to hosts `outside`. `copies` decides how many more take part, and the `dispatcher` then gives the jobs
+//! of the search to them. `keys` reads the settings, and `resume` the last results, which count only for the same
+//! `code`. `earlier` has the findings of earlier runs, and accepts them.
 //!
 //! Each of these folders uses only the later ones:
 //!
@@ -23,6 +23,7 @@ mod copies;
 mod dispatcher;
 mod earlier;
 mod findings;
+mod first_failure;
 mod first_writes;
 mod keys;
 mod lab;

@@ -7,7 +7,7 @@ pub(crate) mod faults;
 pub(crate) mod lifecycle;
 mod steady;
 pub(crate) mod table;
-mod taps;
+pub(crate) mod taps;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod work;

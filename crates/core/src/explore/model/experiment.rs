@@ -1,11 +1,15 @@
-//! An experiment: one form of a scenario on its targets, or a stage of an upgrade.
+//! A scenario, and an experiment: one form of a scenario on its targets, or a stage of an upgrade.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::scenario::{Effect, FAILOVER, Form, Scenario};
+use super::properties::{Effect, FAILOVER, Form, Hazard, Timing, Writers};
+use super::request::Request;
+use super::script::Script;
 use super::stage::{Stage, Traffic};
+use super::steps::Steps;
+use super::survey::Survey;
 use super::target::{Cast, Extent, Target};
 use super::trace::Trace;
 use crate::timeline::work::MessageFault;
@@ -14,6 +18,122 @@ use crate::timeline::work::MessageFault;
 const LONG: Duration = Duration::from_secs(35);
 /// A group or a series of faults is split into so many parts, to find the one that matters.
 const PARTS: usize = 3;
+
+pub(crate) struct Scenario {
+    /// The `fault` of the results, and its column in the table.
+    pub fault: &'static str,
+    /// Explains that column in a few words. Only the first scenario with this `fault` needs it.
+    pub title: &'static str,
+    /// The `variation` of its plain form. It tells scenarios with the same `fault` apart.
+    pub variation: &'static str,
+    /// Follows the fault and the target in the name of an experiment. `{other}` stands for its second target.
+    pub suffix: &'static str,
+    /// A noun phrase with `{target}` and `{other}`. In a long form, `{long}` becomes "long ".
+    pub event: &'static str,
+    /// Replaces it in a long form.
+    pub long_event: Option<&'static str>,
+    pub casts: fn(&Survey) -> Vec<Cast>,
+    /// A long form on many services at once, which takes no more time than on one.
+    pub group: fn(&Survey) -> Option<(Cast, Form)>,
+    pub steps: fn(&Experiment, Steps<'_>) -> Script,
+    pub effect: Effect,
+    /// The least time between the faults and the repairs of the plain form.
+    pub length: Duration,
+    /// Adapts that time to the cluster.
+    pub timing: Timing,
+    /// The least time for which the cluster is watched afterwards.
+    pub aftermath: Duration,
+    /// The time that it takes besides, on a cluster that starts at once.
+    pub cost: Duration,
+    pub hazards: &'static [Hazard],
+    /// The worth of trying one of its hazards on a service for the first time.
+    pub worth: f64,
+    /// Reduces that worth for targets that the work is unlikely to depend on.
+    pub chance: fn(Request<'_>, &Cast) -> f64,
+    /// Forms that have bugs of their own.
+    pub forms: &'static [Form],
+    /// Forms that seldom show more. They fill the rest of the budget.
+    pub spare_forms: &'static [Form],
+    /// The experiments that it includes. If one of them shows a bug too, that one is the finding.
+    pub milder: fn(&Cast) -> Vec<Experiment>,
+    /// Whether it shows its bugs only if it hits a request at the right moment.
+    pub needs_luck: bool,
+    /// Whether its fault meets the work at a certain stage in every run.
+    pub is_exact: bool,
+    /// Whether it loses data that an orderly stop would have saved. On a store, it then needs machines on which that has had no fault.
+    pub needs_unsaved_data: bool,
+    /// Whether clients can fail under it for another reason than under its milder forms, with the same
+    /// symptom. Their findings then keep separate reproducers.
+    pub is_distinct: bool,
+    /// Whether its steps fill volumes, which needs machines that have them in memory.
+    pub fills_volumes: bool,
+    /// Whether its steps replace machines, which then lack what the commands of the setup have written.
+    pub replaces_machines: bool,
+    pub writers: Writers,
+}
+
+impl Scenario {
+    /// The usual values.
+    pub(crate) const BASE: Self = Self {
+        fault: "",
+        title: "",
+        variation: "brief",
+        suffix: "",
+        event: "",
+        long_event: None,
+        casts: Survey::members,
+        group: |_| None,
+        steps: |_, _| Script::default(),
+        effect: Effect::SwitchesOff,
+        length: Duration::from_secs(2),
+        timing: Timing::Fixed,
+        aftermath: Duration::ZERO,
+        cost: Duration::from_secs(5),
+        hazards: &[],
+        worth: 1.0,
+        chance: |_, _| 1.0,
+        forms: &[],
+        spare_forms: &[],
+        milder: |_| Vec::new(),
+        needs_luck: false,
+        is_exact: false,
+        needs_unsaved_data: false,
+        is_distinct: false,
+        fills_volumes: false,
+        replaces_machines: false,
+        writers: Writers::Throughout,
+    };
+
+    pub(crate) fn is_of_link(&self) -> bool {
+        matches!(
+            self.effect,
+            Effect::Reorders | Effect::CutsLink | Effect::SlowsLink | Effect::AtMessages(_)
+        )
+    }
+
+    pub(crate) fn is_sweep(&self) -> bool {
+        matches!(self.effect, Effect::AtMessages(_))
+    }
+
+    /// Whether its faults are wrong answers, or the like.
+    pub(crate) fn needs_http(&self) -> bool {
+        matches!(self.effect, Effect::AtMessages(fault) if fault.needs_http())
+    }
+
+    pub(crate) fn has_fault(&self) -> bool {
+        self.effect != Effect::Nothing
+    }
+
+    /// Whether it runs only with `--write`.
+    pub(crate) fn needs_work(&self) -> bool {
+        self.writers != Writers::Throughout
+    }
+
+    /// Its plain form on one target.
+    pub fn on(&'static self, target: &Target) -> Experiment {
+        Experiment::new(self, Form::Plain, Cast::one(target))
+    }
+}
 
 static STAGE: Scenario = Scenario {
     effect: Effect::Upgrades,

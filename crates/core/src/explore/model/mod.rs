@@ -1,7 +1,7 @@
 //! The data of an exploration. Nothing here runs a command or knows a particular scenario or rule.
 //!
 //! The `stack` and its `settings` say what is explored, and the `topology` learns its `map`. A `survey` of the map gives
-//! each `target`, and the `request` rates them. An `experiment` is a `scenario` on its targets, or a `stage` of an upgrade.
+//! each `target`, and the `request` rates them. An `experiment` is a scenario with its `properties` on its targets, or a `stage` of an upgrade.
 //! Its `steps` form a `script`, which runs as a `job` and leaves a `trace` and `output`. The `results` have the `advice`,
 //! and each finding has a `diagnosis` and an `identity`.
 
@@ -12,9 +12,9 @@ mod identity;
 mod job;
 mod map;
 mod output;
+mod properties;
 mod request;
 mod results;
-mod scenario;
 mod script;
 mod settings;
 mod stack;
@@ -29,18 +29,18 @@ pub use advice::{Advice, Way};
 pub(super) use advice::{ComposeCall, Tooling};
 pub(super) use diagnosis::{Attempt, Cure, Response, Treatment, UNKNOWN};
 pub use diagnosis::{Diagnosis, Place};
-pub(super) use experiment::{Experiment, Rounds, split};
+pub(super) use experiment::{Experiment, Rounds, Scenario, split};
 pub(super) use identity::Identity;
 pub(super) use job::{Job, JobEnd, Machines, Observation, Progress, Writes};
 pub(super) use map::Edge;
 pub use map::{Service, ServiceMap};
 pub(super) use output::Output;
+pub(super) use properties::{Effect, FAILOVER, Form, Hazard, Timing, Writers};
 pub(super) use request::Request;
 pub(super) use results::{ACCEPTED_DIRECTORY, DIRECTORY, Evidence, hash, refuse};
 pub use results::{
     Delay, Exploration, Finding, NotCovered, Order, Severity, Since, Status, Trial, Update, Upgrade,
 };
-pub(super) use scenario::{Effect, FAILOVER, Form, Hazard, Scenario, Timing, Writers};
 pub(super) use script::{
     Block, FILL_VOLUMES, Line, Phase, Script, needs_memory_volumes, with_keys, write_one_or_list,
 };

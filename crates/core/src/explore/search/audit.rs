@@ -75,7 +75,9 @@ fn list_losses(life: &Life) -> Vec<Loss> {
     let mut losses: Vec<Loss> = Vec::new();
     for ((witness, _, rule), damage) in groups {
         let writer = find_writer(&damage[0]);
-        let follows_fault = has_fault(&history[writer].seen, damage[0].written_at);
+        let Past { experiment, seen } = &history[writer];
+        let follows_fault =
+            experiment.scenario.has_fault() && has_fault(seen, damage[0].written_at);
         let is_late = follows_fault && damage.iter().all(|own| find_writer(own) <= writer + 1);
         let suspect = if is_late { writer } else { witness };
         let rival = [writer, witness].into_iter().find(|own| *own != suspect);

@@ -157,6 +157,9 @@ impl Search<'_> {
             (_, count) if count == 1 || candidate.rounds.are_alternatives => {
                 format!("Trying {event}")
             }
+            (_, count) if !faults[0].scenario.has_fault() => {
+                format!("Trying {count} series of {event}")
+            }
             (_, count) => format!("Trying {count} faults in a row, beginning with {event}"),
         });
         let lines = candidate.lines.clone();

@@ -12,7 +12,6 @@ use crate::config::misplaced::find_inner_hint;
 use crate::config::reproducer::EXPERIMENT_FILE;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
 use crate::matrix::model::time_limit::TimeLimit;
-use crate::timeline::work::Answer;
 
 type Parser<T> = fn(&str) -> Result<T, ParseError>;
 
@@ -291,22 +290,6 @@ impl<'a, 'p> Fields<'a, 'p> {
             ),
             None => self.wrong(key, node, "a list of words"),
         }
-    }
-
-    /// The key `answers`: one wrong answer to HTTP requests, or a list of them.
-    pub(crate) fn answers(&mut self) -> Option<Vec<Answer>> {
-        let node = self.take("answers")?;
-        let items = node.as_list().unwrap_or(std::slice::from_ref(node));
-        let parse = |item: &Node| Answer::parse(item.to_json().to_string().trim_matches('"'));
-        let answers: Option<Vec<Answer>> = items.iter().map(parse).collect();
-        let answers = answers.filter(|answers| !answers.is_empty());
-        answers.or_else(|| {
-            self.wrong(
-                "answers",
-                node,
-                "a list of statuses from 200 to 599, `html` and `partial`",
-            )
-        })
     }
 
     /// As [`Fields::words`], but one text is not split.

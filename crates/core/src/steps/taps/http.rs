@@ -3,10 +3,23 @@
 use banquet_network::links::tap::Message;
 use hyper::StatusCode;
 
+use crate::config::Node;
+use crate::step::Fields;
 use crate::timeline::work::Answer;
 
 /// Proxies and load balancers give these, with a page of their own.
 const GATEWAY_ERRORS: std::ops::RangeInclusive<u16> = 502..=504;
+
+/// The key `answers`: one wrong answer, or a list of them.
+pub(crate) fn read_answers(fields: &mut Fields<'_, '_>) -> Option<Vec<Answer>> {
+    const FORM: &str = "a list of statuses from 200 to 599, `html` and `partial`";
+    let node = fields.take("answers")?;
+    let items = node.as_list().unwrap_or(std::slice::from_ref(node));
+    let parse = |item: &Node| Answer::parse(item.to_json().to_string().trim_matches('"'));
+    let answers: Option<Vec<Answer>> = items.iter().map(parse).collect();
+    let answers = answers.filter(|answers| !answers.is_empty());
+    answers.or_else(|| fields.wrong("answers", node, FORM))
+}
 
 /// The method and the path, without the query.
 pub(crate) fn read_request(message: &Message) -> Option<(&str, &str)> {

@@ -21,6 +21,7 @@ use crate::config::file_keys::ANSWERS;
 use crate::matrix::{Cluster, Replicas};
 use crate::plan::and_more;
 use crate::step::*;
+use crate::steps::taps::http::read_answers;
 use crate::steps::taps::network::{Network, require_members, require_taps};
 use crate::steps::work::client::Client;
 use crate::steps::work::contract::{
@@ -122,7 +123,7 @@ fn read_faults(fields: &mut Fields<'_, '_>) -> Result<Vec<MessageFault>, Incompl
 
     const HELP: &str =
         "choose from cut, hold, kill-client, kill-server, refuse, fail, hang and twice";
-    let chosen = fields.answers();
+    let chosen = read_answers(fields);
     let errors = [429, 500, 503].map(Answer::Status);
     let usual = [Cut, Hold, KillClient, KillServer];
     let mut all = Vec::from(usual);

@@ -8,6 +8,7 @@ mod durability;
 mod pace;
 mod reader;
 mod recovery;
+mod round_keys;
 mod rounds;
 mod soak;
 mod writers;
@@ -26,7 +27,7 @@ use crate::steps::work::contract::{AGREES, KEEPS, LIMIT, ONCE, READ, RECOVERS, W
 use crate::timeline::Observed;
 use crate::verdict::rules::workload::Operations;
 use reader::{Reader, WAITING};
-use rounds::Rounds;
+use round_keys::Rounds;
 use writers::Writers;
 
 #[derive(Serialize)]

@@ -5,76 +5,15 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use tokio::time::{Instant, sleep};
 
+use super::round_keys::Rounds;
 use super::writers::Writing;
-use crate::step::*;
 use crate::steps::taps::lockstep::hold_during;
-use crate::steps::taps::network::{Network, require_members};
+use crate::steps::taps::network::Network;
 use crate::steps::work::error::WorkError;
 
-const USUAL_ROUNDS: usize = 5;
-const MAX_TOGETHER: usize = 256;
 /// Workers can race too, so the requests stay in step for the time of one piece of work, within these limits.
 const SHORTEST_TAIL: Duration = Duration::from_millis(100);
 const LONGEST_TAIL: Duration = Duration::from_secs(1);
-
-#[derive(PartialEq, Serialize)]
-pub(super) struct Rounds {
-    together: usize,
-    /// Empty for all.
-    servers: Vec<String>,
-    repeats: bool,
-}
-
-impl Rounds {
-    pub fn read(fields: &mut Fields<'_, '_>) -> Result<Option<Self>, Incomplete> {
-        let servers = fields.words("servers").unwrap_or_default();
-        let repeats = fields.flag("repeat");
-        match fields.number("together") {
-            Some(together @ 1..=MAX_TOGETHER) => Ok(Some(Self {
-                together,
-                servers,
-                repeats,
-            })),
-            None if servers.is_empty() && !repeats => Ok(None),
-            None => Err(incomplete(
-                "`servers` and `repeat` need `together`",
-                "add `together: 8`",
-            )),
-            Some(_) => Err(incomplete(
-                format!("`together` must be from 1 to {MAX_TOGETHER}"),
-                "write `together: 8`",
-            )),
-        }
-    }
-
-    pub fn count_usual_writes(&self) -> usize {
-        USUAL_ROUNDS * self.together
-    }
-
-    pub fn describe(&self) -> String {
-        let repetition = if self.repeats {
-            ", each with repetitions of its id"
-        } else {
-            ""
-        };
-        format!(
-            "in rounds of {} at the same moment{repetition}",
-            self.together
-        )
-    }
-
-    pub fn require(&self, requirements: &mut Requirements<'_>) {
-        let replicas = requirements
-            .cluster()
-            .map(|cluster| cluster.replicas.clone());
-        require_members(
-            requirements,
-            "workload",
-            &self.servers,
-            &replicas.unwrap_or_default(),
-        );
-    }
-}
 
 impl Writing<'_> {
     pub(super) async fn write_in_rounds(&self, rounds: &Rounds) -> Result<(), WorkError> {

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::pace::Pace;
 use super::reader::{Reader, WAITING};
-use super::rounds::Rounds;
+use super::round_keys::Rounds;
 use crate::step::*;
 use crate::steps::faults::fill_volumes::warn_of_few_writes;
 use crate::steps::steady::watch::Watch;
