@@ -8,7 +8,9 @@ pub(crate) mod watch;
 
 use std::time::Duration;
 
-use crate::matrix::{Cluster, Replicas};
+use banquet_sdk::monitor::Monitoring;
+
+use crate::matrix::Cluster;
 use crate::step::*;
 use crate::steps::taps::network::{find_suites, require_members};
 
@@ -39,8 +41,11 @@ impl Steady {
             stores: None,
             within: Duration::from_secs(150),
         };
-        if fields.take("steady")?.as_map().is_none() {
+        let node = fields.take("steady")?;
+        if node.to_json().is_boolean() {
             return fields.flag("steady").then_some(steady);
+        } else if node.as_map().is_none() {
+            return fields.wrong("steady", node, "`true`, or a map such as `{members: web}`");
         }
         let mut inner = fields.inner("steady")?;
         steady.members = inner.words("members").unwrap_or_default();
@@ -76,7 +81,7 @@ impl Steady {
         for member in self.list_members(cluster) {
             let name = &member.driver.name;
             if let Ok(driver) = requirements.registry().driver(name)
-                && !driver.monitoring().is_some_and(|own| own.measures_usage())
+                && !driver.monitoring().is_some_and(Monitoring::measures_usage)
             {
                 let error = Error::unsupported(format!(
                     "`steady`: driver {name} cannot measure what a member uses"
@@ -90,9 +95,8 @@ impl Steady {
 /// The suites of these suites, patterns and roles.
 fn resolve(names: &[String], cluster: &Cluster) -> Vec<String> {
     let members: Vec<&Instance> = cluster.members.iter().map(AsRef::as_ref).collect();
-    let replicas: &Replicas = &cluster.replicas;
     names
         .iter()
-        .flat_map(|name| find_suites(name, &members, replicas))
+        .flat_map(|name| find_suites(name, &members, &cluster.replicas))
         .collect()
 }

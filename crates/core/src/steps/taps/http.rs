@@ -12,13 +12,18 @@ const GATEWAY_ERRORS: std::ops::RangeInclusive<u16> = 502..=504;
 
 /// The key `answers`: one wrong answer, or a list of them.
 pub(crate) fn read_answers(fields: &mut Fields<'_, '_>) -> Option<Vec<Answer>> {
-    const FORM: &str = "a list of statuses from 200 to 599, `html` and `partial`";
+    const FORM: &str = "a status from 200 to 599, `html` or `partial`";
     let node = fields.take("answers")?;
-    let items = node.as_list().unwrap_or(std::slice::from_ref(node));
-    let parse = |item: &Node| Answer::parse(item.to_json().to_string().trim_matches('"'));
-    let answers: Option<Vec<Answer>> = items.iter().map(parse).collect();
-    let answers = answers.filter(|answers| !answers.is_empty());
-    answers.or_else(|| fields.wrong("answers", node, FORM))
+    let items = node.as_list().filter(|items| !items.is_empty());
+    let parse = |item: &Node| {
+        let answer = Answer::parse(item.to_json().to_string().trim_matches('"'));
+        answer.or_else(|| fields.wrong("answers", item, FORM))
+    };
+    items
+        .unwrap_or(std::slice::from_ref(node))
+        .iter()
+        .map(parse)
+        .collect()
 }
 
 /// The method and the path, without the query.
@@ -62,6 +67,7 @@ pub(crate) fn write_answer(answer: Answer, body: Option<&str>) -> Vec<u8> {
     };
     let body = body.unwrap_or(&usual);
     let kind = match body.trim_start().chars().next() {
+        _ if answer == Answer::Html => "text/html",
         Some('<') => "text/html",
         Some('{' | '[') => "application/json",
         _ => "text/plain",

@@ -361,7 +361,7 @@ const KEYS: &[Key] = keys! {
     check_timeout: DURATION, default "60s";
     WRITE;
     READ;
-    /// Time between two runs of `write`. Up to eight run at once.
+    /// Time between two runs of `write`, of which up to eight run at once. With `together`, the pause between rounds.
     every: DURATION, default "twice the time of one piece of work, and more while nothing changes";
     /// The most runs of `write`.
     count: Count, default "10, or five rounds; any number in `during`, and with `for` or `steady`";

@@ -192,10 +192,10 @@ impl Execute for AnswerStep {
         let result = answering.run(cx).await;
         answering.network.taps.close().await;
         result?;
-        if answering.answered > 0 {
-            let text = format!("has met {}", count_of(answering.answered, "request"));
-            cx.report().note(text).await;
-        } else {
+        // The verdict has no warnings if a later step fails, and this may be why it does.
+        let text = format!("has met {}", count_of(answering.answered, "request"));
+        cx.report().note(text).await;
+        if answering.answered == 0 {
             cx.evidence().record(answering.explain_miss());
         }
         Ok(())
